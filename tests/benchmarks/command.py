@@ -11,7 +11,14 @@ from subprocess import CalledProcessError
 import click
 
 from benchmarks import chart, earlier_commit
-from benchmarks.limits import BENCHMARKS, BOUND_BESIDE_A_COMMIT, BY_DEFAULT, EARLIER_COMMIT, ONLY_THIS_CHECKOUT
+from benchmarks.limits import (
+    BENCHMARKS,
+    BOUND_BESIDE_A_COMMIT,
+    BY_DEFAULT,
+    EARLIER_COMMIT,
+    ONLY_THIS_CHECKOUT,
+    further_tests_with,
+)
 from bridge.cli.terminal.progress import exit_on_signals
 from bridge.engine import HsmError
 from bridge.speed import limit_formats
@@ -32,7 +39,8 @@ _RESULTS = Path("build/bench")
 @click.option("--only", default="", metavar="TEXT", help="Measure only the work whose name contains this.")
 @click.option("--rounds", type=click.IntRange(5, 1000), default=EFFORT.rounds, help="The least number of rounds.")
 @click.option("--seconds", type=click.FloatRange(0.01, 10), default=EFFORT.seconds, help="The length of a turn.")
-def bench(commit: str | None, names: tuple[str, ...], only: str, rounds: int, seconds: float) -> None:
+@click.option("--keys", type=click.IntRange(1), help="The size of the twin in further_tests.")
+def bench(commit: str | None, names: tuple[str, ...], only: str, rounds: int, seconds: float, keys: int | None) -> None:
     """Check the limits of speed. With COMMIT, that commit takes the place of each peer.
 
     The exit code is 1 if a limit is missed, or a benchmark fails.
@@ -40,9 +48,13 @@ def bench(commit: str | None, names: tuple[str, ...], only: str, rounds: int, se
     load, _, _ = os.getloadavg()
     click.echo(f"The load is {load:.1f} on {processor_count()} processors. The limits are for a quiet machine.")
 
+    known = dict(BENCHMARKS)
+    if keys:
+        known["further_tests"] = further_tests_with(keys)
+
     began = time.monotonic()
     with exit_on_signals():
-        rows, failed = _run(_choose(names, commit, only), Effort(rounds, seconds))
+        rows, failed = _run(_choose(known, names, commit, only), Effort(rounds, seconds))
 
     _RESULTS.mkdir(parents=True, exist_ok=True)
     (_RESULTS / "results.json").write_text(json.dumps(limit_formats.as_json(rows), indent=2))
@@ -57,13 +69,13 @@ def bench(commit: str | None, names: tuple[str, ...], only: str, rounds: int, se
         sys.exit(1)
 
 
-def _choose(names: Sequence[str], commit: str | None, only: str) -> Benchmarks:
+def _choose(known: Benchmarks, names: Sequence[str], commit: str | None, only: str) -> Benchmarks:
     if commit:
-        named = _beside_commit(names or ["earlier_commit"], commit)
+        named = _beside_commit(known, names or ["earlier_commit"], commit)
     elif "earlier_commit" in names:
         raise click.UsageError("earlier_commit needs BENCH_ARGS=COMMIT.")
     else:
-        named = {name: BENCHMARKS[name] for name in names or BY_DEFAULT}
+        named = {name: known[name] for name in names or BY_DEFAULT}
 
     chosen = {}
     for name, limits in named.items():
@@ -74,7 +86,7 @@ def _choose(names: Sequence[str], commit: str | None, only: str) -> Benchmarks:
     return chosen
 
 
-def _beside_commit(names: Sequence[str], commit: str) -> Benchmarks:
+def _beside_commit(known: Benchmarks, names: Sequence[str], commit: str) -> Benchmarks:
     tasks = {}
     for name in names:
         if name in ONLY_THIS_CHECKOUT:
@@ -82,7 +94,7 @@ def _beside_commit(names: Sequence[str], commit: str) -> Benchmarks:
         if name == "earlier_commit":
             tasks = EARLIER_COMMIT | tasks
         else:
-            tasks[name] = [limit.ours for limit in BENCHMARKS[name]]
+            tasks[name] = [limit.ours for limit in known[name]]
 
     try:
         installation = earlier_commit.install(commit)

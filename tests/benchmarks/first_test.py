@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks.processes import PROGRAMS, compiled, environment_of_tests, hsmbridge
+from bridge.speed.program_benchmarks import keytool_list
 from bridge.speed.tasks import Setup, Task, time_program, warmed_up
 from bridge.speed.turns import Turn
 from runtime_builder.platforms import this_platform
@@ -62,6 +63,7 @@ def declaring(kind: str) -> Task:
     return Task(f"first test, with three declared keys, {kind}", _prepare_with_file, (keys,))
 
 
+PLAIN_JVM = keytool_list()[1]._replace(name="the JDK's keytool")
 NO_KEYS = Task("no keys", _prepare_with_file, ("",))
 INSTALLED = Task("installed command", _prepare, (_FIRST_TEST,))
 UNPACKED = Task("first test, with the runtime unpacked", _prepare_unpacked)

@@ -21,6 +21,12 @@ from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, w
 from bridge.speed import speed_limits
 from bridge.speed.verdicts import Limit, rate_at_least, time_at_most
 
+
+def further_tests_with(keys: int) -> list[Limit]:
+    """Return further tests with a twin of any size, for which there are no bounds."""
+    return [Limit(*with_twin(way, keys)) for way in ("TemporaryHsm", "pytest")]
+
+
 BY_DEFAULT = {
     "engine": [
         time_at_most(1.4, engine.P256, engine.PLAIN_P256),
@@ -50,7 +56,10 @@ BY_DEFAULT = {
         *(time_at_most(1.5, *growth.call(name, 2000)) for name in growth.CALLS),
     ],
     "twin": [time_at_most(5.0, twin.init(3000), twin.SMALL)],
-    "first_test": [time_at_most(1.25, first_test.UNPACKED, first_test.INSTALLED)],
+    "first_test": [
+        time_at_most(1.25, first_test.UNPACKED, first_test.INSTALLED),
+        time_at_most(2.3, first_test.UNPACKED, first_test.PLAIN_JVM),
+    ],
     "declared_keys": [
         time_at_most(1.4, first_test.declaring("ec secp256r1"), first_test.NO_KEYS),
         time_at_most(1.4, first_test.declaring("aes 256"), first_test.NO_KEYS),
@@ -70,7 +79,7 @@ BENCHMARKS = {
     "heavy_work": [Limit(*heavy_work.slowest_signature(kind)) for kind in heavy_work.KINDS],
     "large_twins": [
         *(Limit(twin.init(keys, "a tenth RSA-2048"), twin.SMALL) for keys in (300, 3000)),
-        *(Limit(*with_twin(way, 3000)) for way in ("TemporaryHsm", "pytest")),
+        *further_tests_with(3000),
     ],
     "unpacking": [Limit(first_test.UNPACKING, first_test.INSTALLED)],
 }

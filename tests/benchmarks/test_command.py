@@ -50,6 +50,15 @@ def test_only_chooses_work_by_its_name():
     assert result.exit_code == 0
 
 
+def test_keys_sets_the_size_of_the_twin(monkeypatch):
+    monkeypatch.setattr(limits, "with_twin", lambda way, keys: (taking(1.0, f"{way}, {keys} keys"), PEER))
+
+    result = run("further_tests", "--keys", "77")
+
+    assert "pytest, 77 keys" in result.stdout
+    assert summary(result) == ["2 without a limit"]
+
+
 def test_missing_peers_are_named_with_their_commands_and_the_rest_is_measured(monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", "")
     monkeypatch.setattr(kms, "ROOT", tmp_path)
