@@ -12,6 +12,7 @@ from bridge import __version__
 from bridge.cli.session.selection import hsm_options, strict_options
 from bridge.cli.session.unusable_home import refusing_unusable_home
 from bridge.cli.terminal.help import SETTINGS, Help, environment
+from bridge.cli.terminal.loading import OWNS_PROCESS
 from bridge.cli.terminal.output import readable_usage, watched_output
 from bridge.cli.terminal.verbs import GROUPS, VERBS, Verbs
 from bridge.system.process_privacy import hide_variables
@@ -113,6 +114,8 @@ def cli() -> None:
 
 def main() -> None:
     """Run the command line and exit."""
+    OWNS_PROCESS.set(True)
+
     # Library warnings, such as those about old keys, are meant for programmers and not for users.
     if not sys.warnoptions:
         warnings.simplefilter("ignore")
