@@ -24,16 +24,23 @@ _FACTOR_FOR_LIKELY_MISS = 3
 def check(
     limits: Iterable[Limit], effort: Effort, workers: int = WORKERS, clock: Callable[[], float] = time.monotonic
 ) -> Iterator[Row]:
-    """Yield the result for each limit, after at least ``effort.rounds`` rounds."""
+    """Yield the result for each limit, after at least ``effort.rounds`` rounds. A miss needs :func:`confirm`."""
     with Setup(effort.seconds, workers) as setup:
         for limit in limits:
-            row = _measure(limit, setup, effort, clock)
+            yield _measure(limit, setup, effort, clock)
 
-            # One start of a JVM can be slower than the next for all its life. Its rounds do not show that noise.
-            if row.verdict is Verdict.MISSED:
-                with Setup(effort.seconds, workers) as fresh:
-                    row = _measure(limit, fresh, effort, clock)
-            yield row
+
+def confirm(row: Row, effort: Effort, workers: int = WORKERS) -> Row:
+    """Measure a missed limit again, with new processes. Return any other result as it is.
+
+    Call it at the end of a run. A JVM can be slow for all its life, and a shared machine for minutes, so the rounds of
+    one measurement do not show that noise.
+    """
+    if row.verdict is not Verdict.MISSED:
+        return row
+
+    (second,) = check([row.limit], effort, workers)
+    return second
 
 
 def _measure(limit: Limit, setup: Setup, effort: Effort, clock: Callable[[], float]) -> Row:

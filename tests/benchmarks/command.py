@@ -22,7 +22,7 @@ from benchmarks.limits import (
 from bridge.cli.terminal.progress import exit_on_signals
 from bridge.engine import HsmError
 from bridge.speed import limit_formats
-from bridge.speed.checking import EFFORT, check
+from bridge.speed.checking import EFFORT, check, confirm
 from bridge.speed.measurement import Effort
 from bridge.speed.tasks import Task
 from bridge.speed.verdicts import Limit, Row, Verdict, time_at_most
@@ -121,4 +121,18 @@ def _run(benchmarks: Benchmarks, effort: Effort) -> tuple[list[Row], list[str]]:
         except Exception as error:  # One broken benchmark must not cost the results of the others.
             click.echo(f"{name} failed: {type(error).__name__}: {error}", err=True)
             failed.append(name)
-    return rows, failed
+    return [_confirmed(row, effort) for row in rows], failed
+
+
+def _confirmed(row: Row, effort: Effort) -> Row:
+    if row.verdict is not Verdict.MISSED:
+        return row
+
+    click.echo("\n== A missed limit, measured again")
+    try:
+        second = confirm(row, effort)
+    except Exception as error:  # The miss stands, and the other results are kept.
+        click.echo(f"{row.limit.ours.name} failed: {type(error).__name__}: {error}", err=True)
+        return row
+    click.echo(limit_formats.line(second))
+    return second

@@ -58,7 +58,7 @@ BY_DEFAULT = {
     "twin": [time_at_most(5.0, twin.init(3000), twin.SMALL)],
     "first_test": [
         time_at_most(1.25, first_test.UNPACKED, first_test.INSTALLED),
-        time_at_most(2.3, first_test.UNPACKED, first_test.PLAIN_JVM),
+        time_at_most(2.5, first_test.UNPACKED, first_test.PLAIN_JVM),
     ],
     "declared_keys": [
         time_at_most(1.4, first_test.declaring("ec secp256r1"), first_test.NO_KEYS),

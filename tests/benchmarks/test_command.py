@@ -43,6 +43,23 @@ def test_a_miss_is_named_and_fails_the_run():
     assert result.exit_code == 1
 
 
+def test_a_slow_spell_that_ends_during_the_run_is_no_miss(monkeypatch):
+    machine = {"seconds": 4.0}
+
+    def recover(_setup):
+        machine["seconds"] = 0.5
+        return lambda: 0.5
+
+    early = Task("early", lambda _: lambda: machine["seconds"])
+    monkeypatch.setitem(limits.BENCHMARKS, "twin", [time_at_most(1, early, PEER)])
+    monkeypatch.setitem(limits.BENCHMARKS, "engine", [time_at_most(1, Task("late", recover), PEER)])
+
+    result = run("twin engine")
+
+    assert "A missed limit, measured again" in result.stdout
+    assert summary(result) == ["2 met"]
+
+
 def test_only_chooses_work_by_its_name():
     result = run("twin engine", "--only", "quick")
 

@@ -97,11 +97,11 @@ def test_too_noisy_comes_later_for_quick_work_and_for_a_likely_miss(seconds, sec
     assert len(row.rounds) == rounds
 
 
-def test_one_slow_start_of_a_program_is_no_miss():
+def test_one_slow_start_of_a_program_is_no_miss(monkeypatch):
     starts = iter([3.0, 1.0])
     ours = Task("ours", lambda _: repeat(next(starts)).__next__)
 
-    assert result_of(time_at_most(2, ours, PEER)).verdict is Verdict.MET
+    assert run(monkeypatch, "--check", time_at_most(2, ours, PEER)).exit_code == 0
 
 
 def run(monkeypatch: pytest.MonkeyPatch, options: str, *limits: Limit) -> Result:

@@ -163,7 +163,8 @@ def _check_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]
             progress(limit.ours.name, number, len(speed_limits.LIMITS))
             yield limit
 
-    return list(checking.check(announced(), effort, workers))
+    rows = list(checking.check(announced(), effort, workers))
+    return [checking.confirm(row, effort, workers) for row in rows]
 
 
 def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, threads: Sequence[int]) -> list[Case]:
