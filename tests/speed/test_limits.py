@@ -101,7 +101,10 @@ def test_one_slow_start_of_a_program_is_no_miss(monkeypatch):
     starts = iter([3.0, 1.0])
     ours = Task("ours", lambda _: repeat(next(starts)).__next__)
 
-    assert run(monkeypatch, "--check", time_at_most(2, ours, PEER)).exit_code == 0
+    result = run(monkeypatch, "--check --json", time_at_most(2, ours, PEER))
+
+    assert [row["verdict"] for row in json.loads(result.stdout)] == ["met"]
+    assert result.exit_code == 0
 
 
 def run(monkeypatch: pytest.MonkeyPatch, options: str, *limits: Limit) -> Result:
