@@ -1,8 +1,8 @@
-# AWS's own API with the console, KMS and CloudHSM, whose first cluster is ready: see docs/containers.md.
+# AWS's own API with the console, KMS and CloudHSM, whose first cluster is ready: see docs/clients/container.md.
 FROM docker.io/library/debian:trixie-slim AS build
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates openjdk-21-jdk-headless python3-venv
-# The addresses of mirrors, if you need them: see docs/releasing.md.
+# The addresses of mirrors, if you need them: see docs/development/releasing.md.
 ARG CONDA_FORGE_MIRROR
 ARG PIP_INDEX_URL
 COPY java/runtime/locks/builder.txt /

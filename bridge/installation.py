@@ -58,7 +58,7 @@ def require_unix() -> None:
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
             "PKCS#11, OpenSSL and the client tree do not run on Windows: use hsmbridge's container "
-            "(docs/containers.md).",
+            "(docs/clients/container.md).",
         )
 
 

@@ -1,4 +1,4 @@
-# A tag publishes a release. Started by hand, this is a dry run that needs no secrets. See docs/releasing.md.
+# A tag publishes a release. Started by hand, this is a dry run that needs no secrets. See docs/development/releasing.md.
 name: release
 on:
   push:

@@ -44,7 +44,7 @@ RULES = {
     "weak_hash": bool,
     "system": str,
 }
-"""The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
+"""The rules that a client can set for its session, with their types; docs/development/protocol.md explains them."""
 
 
 def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
@@ -240,7 +240,7 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
         if tuple(map(type, arguments)) not in method.signatures:
             # These words are part of the protocol: see bridge.contract.released_daemons.
             raise InvalidValue(
-                "The arguments have another number or other types than the method's; docs/protocol.md has the table."
+                "The arguments have another number or other types than the method's; see docs/development/protocol.md."
             )
 
         if isinstance(call, str):

@@ -1,1 +1,1 @@
-"""The daemon, which serves HSMs to other processes; docs/protocol.md describes its protocol."""
+"""The daemon, which serves HSMs to other processes; docs/development/protocol.md describes its protocol."""

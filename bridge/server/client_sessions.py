@@ -232,7 +232,9 @@ def _rewording(component: str | None, interface: Interface | None) -> Callable[[
         return interface.reword
 
     if component not in rule_list("tree.components"):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}; see docs/protocol.md.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}; see docs/development/protocol.md."
+        )
     return partial(for_component, component)
 
 
@@ -262,7 +264,8 @@ def _parse_hello(arguments: tuple[object, ...]) -> dict[str, object]:
             _require_version(versions)
             return options
     raise HsmError(
-        ReturnCode.ARGUMENTS_BAD, "hello takes an array of versions and a map of options; see docs/protocol.md."
+        ReturnCode.ARGUMENTS_BAD,
+        "hello takes an array of versions and a map of options; see docs/development/protocol.md.",
     )
 
 
@@ -277,5 +280,7 @@ def _require_version(versions: tuple[object, ...]) -> None:
 
 def _require_type(name: str, value: object, kind: type) -> Any:
     if type(value) is not kind:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"hello's option {name} has the wrong type; see docs/protocol.md.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"hello's option {name} has the wrong type; see docs/development/protocol.md."
+        )
     return value

@@ -1,4 +1,7 @@
-"""The backup file, sealed with a passphrase; docs/backups.md describes the format, which all later versions read."""
+"""The backup file, sealed with a passphrase.
+
+docs/operating/backups.md describes the format, which all later versions read.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The chart of docs/speed.md: how many times as fast as its peers hsmbridge is."""
+"""The chart of docs/reference/speed.md: how many times as fast as its peers hsmbridge is."""
 
 import math
 from collections.abc import Iterator, Sequence

@@ -71,8 +71,8 @@ def test_there_is_no_circle_of_imports(imports):
 
 @cache
 def floors() -> dict[str, dict[str, int]]:
-    """Return the trees of docs/architecture.md: for each package, the line of each folder and file in it."""
-    page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
+    """Return the trees of architecture.md: for each package, the line of each folder and file in it."""
+    page = (ROOT / "docs/development/architecture.md").read_text(encoding="utf-8")
     trees = {}
     for folder, tree in TREE.findall(page):
         lines = enumerate(tree.splitlines())

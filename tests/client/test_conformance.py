@@ -1,4 +1,4 @@
-"""The commands of docs/conformance.md. There is no real cluster, so a tree stands in for AWS's client."""
+"""The commands of docs/testing/probe.md. There is no real cluster, so a tree stands in for AWS's client."""
 
 import json
 import shlex

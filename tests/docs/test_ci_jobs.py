@@ -1,4 +1,4 @@
-"""The jobs of docs/ci.md. No runner of GitHub or GitLab is at hand, so a shell runs their commands."""
+"""The jobs of docs/testing/ci.md. No runner of GitHub or GitLab is at hand, so a shell runs their commands."""
 
 import os
 import shutil

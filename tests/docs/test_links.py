@@ -29,7 +29,7 @@ def test_the_readme_lists_every_page():
     assert [page for page in PAGES if page.startswith("docs/") and f"]({page})" not in contents] == []
 
 
-@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+@pytest.mark.parametrize("page", ["docs/development/architecture.md", "CONTRIBUTING.md"])
 def test_named_source_files_exist(page):
     paths = re.findall(r"`((?:bridge|tests)/[\w/.]+)`", (ROOT / page).read_text())
     assert len(paths) > 5

@@ -12,7 +12,7 @@ from support.needs import needs
 
 pytestmark = pytest.mark.programs
 
-FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": set(), "docs/quorum.md": {"approvals-in-java"}}
+FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": set(), "docs/java/approvals.md": {"approvals-in-java"}}
 """Pages whose commands would pass in production, except for the findings that the page names."""
 
 IN_THE_JOURNEY = [page for page in JOURNEY if not needed_by(steps(page))]

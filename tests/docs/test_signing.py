@@ -1,4 +1,4 @@
-"""The parts of docs/signing.md that need Maven."""
+"""The parts of docs/java/sign-jars.md that need Maven."""
 
 import base64
 import os

@@ -1,4 +1,4 @@
-"""The commands with which docs/twin.md describes production. An emulated cluster stands in for the real one."""
+"""The commands with which docs/testing/twin.md describes production. An emulated cluster stands in for the real one."""
 
 import pytest
 

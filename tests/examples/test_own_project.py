@@ -1,4 +1,4 @@
-"""A new project that has nothing but the blocks of testing.md or pytest.md."""
+"""A new project that has nothing but the blocks of junit.md or pytest.md."""
 
 import os
 import subprocess
@@ -150,7 +150,7 @@ def test_a_surefire_that_merges_results_makes_no_flake_of_a_finding(surefire, an
 def test_the_page_on_pytest_needs_only_what_it_installs(tmp_path):
     subprocess.run([sys.executable, "-m", "venv", tmp_path / "venv"], check=True)
     install = block("install-for-pytest").text.replace(CLONE, str(ROOT))
-    script = "\n".join([". venv/bin/activate", install, *(step.script for step in steps("docs/pytest.md"))])
+    script = "\n".join([". venv/bin/activate", install, *(step.script for step in steps("docs/testing/pytest.md"))])
     # Until the fixture has named its server, boto3 reaches nobody.
     environment = {**os.environ, "AWS_ENDPOINT_URL": "http://127.0.0.1:9", "AWS_EC2_METADATA_DISABLED": "true"}
 

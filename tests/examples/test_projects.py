@@ -32,8 +32,8 @@ def test_every_folder_is_listed():
 @pytest.mark.parametrize(
     "file",
     [
-        "docs/builds.md",
-        "docs/testing.md",
+        "docs/testing/builds.md",
+        "docs/testing/junit.md",
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",
         "examples/gradle/build.gradle",

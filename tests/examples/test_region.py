@@ -1,4 +1,4 @@
-"""The loss of a region, as docs/clusters.md describes it."""
+"""The loss of a region, as docs/operating/clusters.md describes it."""
 
 import os
 import runpy

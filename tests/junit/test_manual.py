@@ -1,4 +1,4 @@
-"""The Java snippets of testing.md and drills.md, which are excerpts of ``cases/Manual.java``."""
+"""The Java snippets of junit.md and drills.md, which are excerpts of ``cases/Manual.java``."""
 
 import json
 

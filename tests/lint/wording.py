@@ -8,7 +8,7 @@ from support.docs.pages import PAGES, prose_of
 
 LONGEST_CELL = 25
 OWN_WORDS = r"(?i)\badditions\b|\brows?\b|\bfacts\b|\bdoors?\b|check yourself|HSM's\s+folder"
-FOR_USERS = [page for page in PAGES if page not in ("CONTRIBUTING.md", "docs/architecture.md")]
+FOR_USERS = [page for page in PAGES if page not in ("CONTRIBUTING.md", "docs/development/architecture.md")]
 
 
 def words_of(page: str) -> str:

@@ -1,4 +1,4 @@
-# The lines of docs/getting-started.md for Windows. The command hsmbridge and the JDK's tools are on the PATH.
+# The lines of docs/first-steps.md for Windows. The command hsmbridge and the JDK's tools are on the PATH.
 Set-Content README.md 'Any file will do.'
 
 $env:HSMBRIDGE_ADMIN_PASSWORD = (New-Guid).ToString('N')

@@ -184,5 +184,5 @@ def test_powershell_runs_the_lines_of_the_manual(monkeypatch):
 def test_what_needs_the_container_says_so_in_one_line(arguments):
     assert hsmbridge(*arguments.split(), exit_code=1).stderr == (
         "hsmbridge: PKCS#11, OpenSSL and the client tree do not run on Windows: use hsmbridge's container "
-        "(docs/containers.md).\n"
+        "(docs/clients/container.md).\n"
     )

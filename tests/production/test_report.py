@@ -209,5 +209,5 @@ def test_the_slowest_operation_counts_however_rare_it_was_in_the_test():
 
 def test_docs_contain_the_current_table(tmp_path):
     """Update the page with ``hsmbridge report --table``."""
-    page = (ROOT / "docs/findings.md").read_text()
+    page = (ROOT / "docs/reference/findings.md").read_text()
     assert page[page.index("## JCE") :].strip() == run(tmp_path, {}, "report", "--table").stdout.strip()

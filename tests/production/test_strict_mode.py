@@ -387,7 +387,12 @@ def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     named = set(re.findall(r'record_finding[(,] ?(?:[\w.]+, [\w.]+, )?"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys()
     assert named | DEPRECATED.keys() <= FINDINGS.keys()
-    left = (ROOT / "docs/findings.md").read_text().partition("review your program for them:")[2].partition(".")[0]
+    left = (
+        (ROOT / "docs/reference/findings.md")
+        .read_text()
+        .partition("review your program for them:")[2]
+        .partition(".")[0]
+    )
     of_earlier_releases = {"refused-request", "session-key-reference"}
     elsewhere = {*of_earlier_releases, *_BY_CODE.values()}
     assert [name for name in FINDINGS if f'"{name}"' not in source and name not in elsewhere] == re.findall(

@@ -1,4 +1,4 @@
-"""The table of settings in docs/keys.md. ``python -m properties.manual`` prints it, with ``PYTHONPATH=tests``."""
+"""The manual's table of settings. ``python -m properties.manual`` prints it, with ``PYTHONPATH=tests``."""
 
 from bridge.properties.settings import SETTINGS
 

@@ -275,4 +275,4 @@ def test_all_examples_of_the_table_are_read(save):
 
 
 def test_the_manual_has_the_table():
-    assert table() in (ROOT / "docs/keys.md").read_text()
+    assert table() in (ROOT / "docs/testing/keys.md").read_text()

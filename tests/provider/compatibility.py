@@ -1,4 +1,4 @@
-"""What docs/compatibility.md says of the provider, and what the provider has."""
+"""What docs/reference/jce.md says of the provider, and what the provider has."""
 
 import re
 import zipfile
@@ -10,7 +10,7 @@ from bridge.jvm import jar_path
 from provider.accounts import Jvm
 from provider.jca import java
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "compatibility.md"
+DOCUMENT = Path(__file__).parents[2] / "docs/reference/jce.md"
 PACKAGE = "com.amazonaws.cloudhsm.jce."
 
 Row = dict[str, str]

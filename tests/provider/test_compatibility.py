@@ -1,4 +1,4 @@
-"""The tables of ``docs/compatibility.md`` and the list ``api.txt`` match the provider, the jar and the engine."""
+"""The tables of ``docs/reference/jce.md`` and the list ``api.txt`` match the provider, the jar and the engine."""
 
 import re
 from pathlib import Path

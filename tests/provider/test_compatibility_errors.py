@@ -1,4 +1,4 @@
-"""Refusals have the exceptions and causes that the table "Errors" of ``docs/compatibility.md`` lists."""
+"""Refusals have the exceptions and causes that the table "Errors" of ``docs/reference/jce.md`` lists."""
 
 from collections.abc import Callable
 from typing import Any

@@ -21,7 +21,7 @@ def test_links_and_pictures_lead_to_the_files_of_the_tag(monkeypatch):
 
     assert [link for link in links if not link.startswith(("https://", "#"))] == []
     assert f"{URL}/blob/v{__version__}/CONTRIBUTING.md#run-the-tests" in links
-    assert f"{URL}/raw/v{__version__}/docs/report.png" in links
+    assert f"{URL}/raw/v{__version__}/docs/images/report.png" in links
 
 
 def test_without_an_address_it_is_the_readme(monkeypatch):

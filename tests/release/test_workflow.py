@@ -27,4 +27,4 @@ def test_only_a_tag_publishes_and_only_after_all_checks(name):
 
 @pytest.mark.parametrize("name", sorted(set(re.findall(r"\{\{ (?:secrets|vars)\.(\w+)", TEXT))))
 def test_the_manual_names_each_setting(name):
-    assert f"`{name}`" in text_of("docs/releasing.md")
+    assert f"`{name}`" in text_of("docs/development/releasing.md")

@@ -43,7 +43,7 @@ def assert_bad_arguments(peer: Peer, *request: object) -> None:
 
 
 def test_docs_java_daemon_and_tests_list_the_same_methods():
-    page = (ROOT / "docs" / "protocol.md").read_text()
+    page = (ROOT / "docs/development/protocol.md").read_text()
     of_java, others = page.split("## Methods")[1].split("| record |")[0].split("All other methods")
     rows = re.findall(r"^\| (`.*?) \|", of_java, re.MULTILINE) + re.findall(r"\| (`.*`) \|$", others, re.MULTILINE)
     java = (ROOT / "java/src/main/java/io/hsmbridge/engine/Method.java").read_text()

@@ -119,7 +119,7 @@ def test_the_wheels_description_links_to_the_tag(wheel):
     with zipfile.ZipFile(wheel) as content:
         metadata = content.read(f"hsmbridge-{__version__}.dist-info/METADATA").decode()
 
-    assert f"]({PROJECT_URL}/blob/v{__version__}/docs/testing.md)" in metadata
+    assert f"]({PROJECT_URL}/blob/v{__version__}/docs/testing/junit.md)" in metadata
     assert f"Project-URL: Source, {PROJECT_URL}\n" in metadata
 
 

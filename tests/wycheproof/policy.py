@@ -1,4 +1,4 @@
-"""The expected result of a vector; docs/vectors.md gives the reasons.
+"""The expected result of a vector; docs/development/vectors.md gives the reasons.
 
 A ``valid`` vector must be accepted, with the vector's bytes. An ``invalid`` one must be refused in one of the ways that
 its kind names. The table below decides for an ``acceptable`` one; either result is right if it has no row.

@@ -78,8 +78,8 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
 def verify(as_json: bool) -> None:
     """Check that no record was changed, removed, added or moved, in the log of every HSM.
 
-    If one was, the exit code is 1, and the message names the first wrong record. docs/security.md lists the limits of
-    this check.
+    If one was, the exit code is 1, and the message names the first wrong record.
+    docs/reference/security.md lists the limits of this check.
 
     Example:
       hsmbridge audit verify

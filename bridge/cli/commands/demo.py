@@ -119,7 +119,7 @@ def demo(keep: Path | None) -> None:
             click.echo(f"  cd {for_shell(folder)}\n  {SHELL.read_script(folder / LOGIN)}")
 
     click.echo("\nThe demo has worked: the report names the line of Vault.java that AWS would refuse, and the remedy.")
-    click.echo("Next, try your own code: in a JUnit test (docs/testing.md), or by hand (docs/getting-started.md).")
+    click.echo("Next, try your own code: in a JUnit test (docs/testing/junit.md), or by hand (docs/first-steps.md).")
 
 
 @contextmanager

@@ -157,7 +157,7 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
 FIRST_KEY = """\
 hsmbridge keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer \\
     -keystore keys.p12 -storetype CloudHSM"""
-"""The command that creates the key of docs/getting-started.md."""
+"""The command that creates the key of docs/first-steps.md."""
 FIRST_SIGNATURE = "hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer"
 
 keytool = JdkTool(

@@ -49,7 +49,7 @@ def main() -> None:
         source.write_text(PROGRAM)
         server.elsewhere(shlex.join(["java", "-cp", str(jar_path()), str(source)]))
 
-        save_report(server.run("console").strip(), ROOT / "docs/report.png")
+        save_report(server.run("console").strip(), ROOT / "docs/images/report.png")
 
 
 if __name__ == "__main__":

@@ -25,7 +25,7 @@ OWN = {"/login", "/logout", "/region"}
 
 
 def auditor_policy() -> Any:
-    """Return the read-only policy of docs/iam.md."""
+    """Return the read-only policy of docs/operating/iam.md."""
     return json.loads(block("iam-auditor").text)
 
 

@@ -41,7 +41,7 @@ def test_the_next_step_is_the_command_of_the_readme(tmp_path):
     made = run(tmp_path / "home", {**NEW, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", "--keep-login")
     command = dedent(made.stdout.partition("Next:\n")[2]).partition("hsmbridge jarsigner")[0]
     assert command.startswith("hsmbridge keytool ")
-    assert command in (Path(__file__).parents[3] / "docs/getting-started.md").read_text()
+    assert command in (Path(__file__).parents[3] / "docs/first-steps.md").read_text()
 
 
 def test_next_steps_unset_the_endpoint_of_a_container(tmp_path):

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-// The snippets of docs/testing.md and docs/drills.md.
+// The snippets of docs/testing/junit.md and docs/testing/drills.md.
 
 @CloudHsmTest
 class ReceiptsTest {

@@ -108,7 +108,7 @@ def roll_log_back(home: Path, act: Callable[[Session], object]) -> None:
 
 
 def test_rollback_of_the_log_is_detected_only_if_the_state_changed(logged):
-    """docs/security.md names this limit."""
+    """docs/reference/security.md names this limit."""
     roll_log_back(logged, Session.logout)
     assert verify(logged) == 10
     roll_log_back(logged, lambda session: new_aes(session, TOKEN=True))

@@ -1,4 +1,4 @@
-"""The steps of containers.md, for the tests with the image and for those with processes in its place."""
+"""The steps of container.md, for the tests with the image and for those with processes in its place."""
 
 from dataclasses import replace
 

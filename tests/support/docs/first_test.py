@@ -1,4 +1,4 @@
-"""The first test of docs/testing.md: an application that asks for an algorithm that AWS lacks.
+"""The first test of docs/testing/junit.md: an application that asks for an algorithm that AWS lacks.
 
 tests/platforms uses this module, so it imports nothing that needs Linux.
 """

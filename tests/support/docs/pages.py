@@ -9,7 +9,7 @@ from support.paths import ROOT
 
 PAGES = sorted(
     str(file.relative_to(ROOT))
-    for pattern in ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "examples/*.md", "examples/*/*.md")
+    for pattern in ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**/*.md", "examples/*.md", "examples/*/*.md")
     for file in ROOT.glob(pattern)
 )
 ANY_TEXT = "…"

@@ -8,8 +8,8 @@ from pathlib import PurePosixPath
 
 from support.docs.pages import Block, blocks
 
-GETTING_STARTED = "docs/getting-started.md"
-JOURNEY = ("docs/aws.md", "docs/clusters.md", "docs/kms.md", "docs/pkcs11.md")
+GETTING_STARTED = "docs/first-steps.md"
+JOURNEY = ("docs/operating/aws-api.md", "docs/operating/clusters.md", "docs/operating/kms.md", "docs/clients/pkcs11.md")
 """Pages that one reads after the other."""
 
 _FIRST_SECTIONS = ("Create an HSM", "Sign a jar", "Use it from a Java program")

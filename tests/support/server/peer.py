@@ -1,4 +1,4 @@
-"""A client of the protocol in docs/protocol.md, which can send invalid requests as easily as valid ones."""
+"""A client of the protocol in docs/development/protocol.md, which can send invalid requests as easily as valid ones."""
 
 from __future__ import annotations
 

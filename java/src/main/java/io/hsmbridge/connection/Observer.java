@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 
 /**
  * Tells the engine what only the provider knows: what a program asks for, and where. It decides
- * nothing; see docs/production.md. Only the strict mode's refusal stops the program here.
+ * nothing; see docs/testing/report.md. Only the strict mode's refusal stops the program here.
  */
 public final class Observer {
 
@@ -65,7 +65,7 @@ public final class Observer {
   /**
    * Records that the program does something that may fail with AWS.
    *
-   * @param name one of docs/findings.md
+   * @param name one of docs/reference/findings.md
    * @param detail such as the name of an algorithm; never a secret
    * @param exception converts the strict mode's refusal into AWS's exception
    */

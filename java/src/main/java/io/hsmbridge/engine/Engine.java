@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /**
  * One session with one HSM. Every call from Java to the engine goes through this class. Operations
- * travel as messages; docs/protocol.md has their table.
+ * travel as messages; docs/development/protocol.md has their table.
  *
  * <p>Keys are named by handle. Attribute maps hold PKCS#11 attribute names without the {@code CKA_}
  * prefix (see {@link Attributes}) and values of four Java types: {@code Boolean}, {@code Long},
@@ -419,7 +419,7 @@ public abstract class Engine {
   /**
    * Notes a request of the program, for the report.
    *
-   * @param request such as {@code search}; docs/protocol.md lists them
+   * @param request such as {@code search}; docs/development/protocol.md lists them
    * @param subject the handle of a new session key or of a key that was found; else equal for equal
    *     requests
    * @param path equal for requests to which the same calls have led; with 0, the request is only

@@ -1,6 +1,9 @@
 package io.hsmbridge.engine;
 
-/** The methods of the protocol that the provider uses; docs/protocol.md has the table of all. */
+/**
+ * The methods of the protocol that the provider uses; docs/development/protocol.md has the table of
+ * all.
+ */
 public enum Method {
   HELLO("hello", false),
   INFO("info", true),

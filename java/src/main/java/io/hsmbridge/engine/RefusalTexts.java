@@ -28,7 +28,7 @@ public final class RefusalTexts {
    * Returns whether the strict mode has refused a finding. It uses the code that AWS would, so
    * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.
    *
-   * @param finding a row of docs/findings.md
+   * @param finding a row of docs/reference/findings.md
    */
   public static boolean isByStrictMode(Throwable refusal, String finding) {
     return String.valueOf(refusal.getMessage()).contains("(" + finding);

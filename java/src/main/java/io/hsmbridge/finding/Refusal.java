@@ -15,7 +15,7 @@ import java.util.WeakHashMap;
  * cause, whose decision it passes on. {@code test_decisions.py} fails for any other. A caller that
  * knows more may decide again.
  *
- * @param finding a row of docs/findings.md
+ * @param finding a row of docs/reference/findings.md
  * @param detail such as the name of an algorithm; never a label or a secret
  * @param isNote whether the finding is a note, which leaves the verdict as it is
  */

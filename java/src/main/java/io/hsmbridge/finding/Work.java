@@ -7,7 +7,7 @@ import java.util.zip.CRC32;
 /**
  * What a call was meant to do, so that the engine can see the program do it in another way.
  *
- * @param operation such as {@code encrypt}; docs/protocol.md lists them
+ * @param operation such as {@code encrypt}; docs/development/protocol.md lists them
  * @param key the handle of the key that it uses, or 0
  * @param data the engine's fingerprint of its data or of a new key's label; 0 if it is not known
  */

@@ -23,8 +23,8 @@ public interface Host {
   long open(String cluster, Map<String, Object> rules);
 
   /**
-   * Answers a frame in a direct buffer as a daemon does (docs/protocol.md); the caller wipes the
-   * answer's frame.
+   * Answers a frame in a direct buffer as a daemon does (docs/development/protocol.md); the caller
+   * wipes the answer's frame.
    */
   byte[] ask(long session, ByteBuffer request);
 

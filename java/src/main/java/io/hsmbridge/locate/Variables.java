@@ -31,7 +31,10 @@ public enum Variables {
     return valueOf(variable.substring("HSMBRIDGE_".length())).get() != null;
   }
 
-  /** Returns the variables that name the program's run of tests, as docs/protocol.md has them. */
+  /**
+   * Returns the variables that name the program's run of tests, as docs/development/protocol.md has
+   * them.
+   */
   static String ofRun() {
     StringBuilder lines = new StringBuilder();
     for (String name : Rules.list("run.variables")) {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * Why a test fails.
  *
  * @param text its findings, with their remedies
- * @param names theirs in docs/findings.md
+ * @param names theirs in docs/reference/findings.md
  * @param refusals those of the names whose refusal the program has met
  * @param places where the program has caused them
  */

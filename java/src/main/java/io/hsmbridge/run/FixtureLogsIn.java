@@ -10,7 +10,7 @@ final class FixtureLogsIn extends TestEnvironment {
   private static final String HAS_LOGGED_IN =
       " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself,"
           + " create src/test/resources/hsmbridge.properties: hsmbridge then does neither. See"
-          + " docs/testing.md.";
+          + " docs/testing/junit.md.";
 
   @Override
   boolean hasTestHsm() {

@@ -20,7 +20,7 @@ public final class TestLocator {
 
   private static final String NO_HSM =
       "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be"
-          + " empty, or annotate the test with @CloudHsmTest; see docs/testing.md.";
+          + " empty, or annotate the test with @CloudHsmTest; see docs/testing/junit.md.";
 
   private TestLocator() {}
 

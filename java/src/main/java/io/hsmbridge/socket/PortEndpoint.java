@@ -18,7 +18,7 @@ import java.util.Arrays;
 
 /**
  * A daemon of this computer, at the loopback port that its private file names. The file also has a
- * secret of the client and one of the daemon; see docs/protocol.md.
+ * secret of the client and one of the daemon; see docs/development/protocol.md.
  */
 record PortEndpoint(Path file) implements Endpoint {
 

@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import java.util.logging.Level;
 
 /**
- * A session with a daemon, over one socket or several; see docs/protocol.md. Connections that break
- * are replaced, and the session is logged in again if the daemon has lost it. An operation that
- * changes nothing in the HSM is repeated if its connection breaks.
+ * A session with a daemon, over one socket or several; see docs/development/protocol.md.
+ * Connections that break are replaced, and the session is logged in again if the daemon has lost
+ * it. An operation that changes nothing in the HSM is repeated if its connection breaks.
  *
  * <p>Interrupting a thread does not end its operation; its flag is set again at the end.
  */

@@ -43,7 +43,10 @@ record Algorithm(
     return new ServiceRow(this, null);
   }
 
-  /** Says that AWS's provider lacks it, so that its use is this finding of docs/findings.md. */
+  /**
+   * Says that AWS's provider lacks it, so that its use is this finding of
+   * docs/reference/findings.md.
+   */
   ServiceRow notInAws(String finding) {
     return new ServiceRow(this, Objects.requireNonNull(finding));
   }
