@@ -5,9 +5,11 @@ import re
 import pytest
 
 from support.docs.reader import reader
-from support.docs.steps import FIRST_STEPS, JOURNEY, needed_by, steps
+from support.docs.steps import FIRST_STEPS, needed_by, steps
 
 pytestmark = pytest.mark.programs
+
+JOURNEY = ("docs/operating/aws-api.md", "docs/operating/clusters.md", "docs/operating/kms.md", "docs/clients/pkcs11.md")
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():
@@ -16,7 +18,7 @@ def test_nothing_is_lost_from_page_to_page_or_overnight():
     with reader() as newcomer:
         newcomer.types(
             *FIRST_STEPS,
-            *(step for page in JOURNEY for step in steps(page) if not needed_by([step])),
+            *(step for page in JOURNEY for step in steps(page) if not step.creates_the_hsm and not needed_by([step])),
             "hsmbridge aws --stop",
             "hsmbridge serve --stop",
         )

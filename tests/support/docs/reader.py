@@ -19,11 +19,11 @@ from pathlib import Path
 
 from support import forking
 from support.docs.pages import text_of
-from support.docs.steps import GETTING_STARTED, Step
+from support.docs.steps import FIRST_PAGE, Step
 from support.paths import ROOT
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
 
-(GO_ON,) = re.findall(r"(?m)^\. ~/\S+$", text_of(GETTING_STARTED))
+(GO_ON,) = re.findall(r"(?m)^\. ~/\S+$", text_of(FIRST_PAGE))
 """What that page says to type in another terminal."""
 
 _CHECKOUT = ("LICENSE", "README.md", "bridge", "docs", "examples", "java", "pyproject.toml", "tests")
@@ -106,10 +106,10 @@ class _Forker(socketserver.StreamRequestHandler):
 
 
 class Reader:
-    """A reader with a home folder and a checkout.
+    """A reader who has installed the command.
 
     Attributes:
-        folder: looks like the checkout; the home folder is in it.
+        folder: where the terminal starts; the home folder is in it.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -172,17 +172,14 @@ class Reader:
 
 
 @contextmanager
-def reader(before: Reader | None = None) -> Iterator[Reader]:
-    """Give a reader a new checkout and an empty home folder, or copies of another reader's; servers end with them."""
+def reader(*, in_a_clone: bool = False) -> Iterator[Reader]:
+    """Give a reader a new folder and an empty home folder; servers end with them."""
     folder = Path(tempfile.mkdtemp(prefix="docs-", dir="/tmp"))  # sockets have short paths
     try:
-        if before:
-            sockets = shutil.ignore_patterns("forker")
-            shutil.copytree(before.folder, folder, symlinks=True, ignore=sockets, dirs_exist_ok=True)
-            for login in folder.glob("home/**/env.sh"):
-                login.write_text(login.read_text().replace(str(before.folder), str(folder)))
-        else:
+        _link_the_packages(folder)
+        if in_a_clone:
             _look_like_the_checkout(folder)
+
         command = folder / ".venv" / "bin" / "hsmbridge"
         command.write_text(_HSMBRIDGE.format(python=sys.executable, address=f"{folder}/forker"))
         command.chmod(0o755)
@@ -201,6 +198,8 @@ def _look_like_the_checkout(folder: Path) -> None:
     for name in _CHECKOUT:
         (folder / name).symlink_to(ROOT / name)
 
+
+def _link_the_packages(folder: Path) -> None:
     own = Path(".venv/bin")
     (folder / own).mkdir(parents=True)
     for parent in (own.parent, own):

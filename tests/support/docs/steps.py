@@ -8,9 +8,13 @@ from pathlib import PurePosixPath
 
 from support.docs.pages import Block, blocks
 
-GETTING_STARTED = "docs/first-steps.md"
-JOURNEY = ("docs/operating/aws-api.md", "docs/operating/clusters.md", "docs/operating/kms.md", "docs/clients/pkcs11.md")
-"""Pages that one reads after the other."""
+FIRST_PAGE = "docs/first-steps.md"
+
+_INIT_WITH_ANSWERS = """\
+HSMBRIDGE_ADMIN_PASSWORD="$(openssl rand -hex 12)" HSM_USER=newcomer HSM_PASSWORD="$(openssl rand -hex 12)" \\
+    hsmbridge init --keep-login
+"""
+"""A script has no terminal for the command's questions. tests/tools/test_from_wheel.py answers them in one."""
 
 _FIRST_SECTIONS = ("Create an HSM", "Sign a jar", "Use it from a Java program")
 
@@ -23,9 +27,16 @@ class Step:
     output: Block | None = None
 
     @property
+    def creates_the_hsm(self) -> bool:
+        """Whether this is the first step of a page, which a reader who has an HSM leaves out."""
+        return self.block.text == "hsmbridge init\n"
+
+    @property
     def script(self) -> str:
         """The step for bash, under ``set -e``."""
         marks = self.block.marks
+        if self.creates_the_hsm:
+            return _INIT_WITH_ANSWERS
         if "file" in marks:
             file = PurePosixPath(marks["file"])
             return f"mkdir -p {file.parent}\nprintf %s {shlex.quote(self.block.text)} >{file}"
@@ -55,5 +66,5 @@ def needed_by(some: Iterable[Step]) -> list[str]:
     return sorted({name for step in some for name in step.block.marks.get("needs", "").split(",") if name})
 
 
-FIRST_STEPS = [step for step in steps(GETTING_STARTED) if step.block.heading in _FIRST_SECTIONS]
-"""Create an HSM, sign a jar, run a program: all other pages go on from there."""
+FIRST_STEPS = [step for step in steps(FIRST_PAGE) if step.block.heading in _FIRST_SECTIONS]
+"""Create an HSM, sign a jar, run a program."""
