@@ -90,7 +90,10 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     """Call a program before, during and after a fault. The fault is always removed at the end.
 
     The program's own AssertionErrors propagate, and so does any exception before the fault. ``restart`` comes before
-    each call, so its program includes the start-up code.
+    each call, so its program includes the start-up code. No process ends, so a PKCS#11 library stays initialised: call
+    ``C_Finalize`` before another ``C_Initialize``.
+
+    Java runs the same drills. The Javadoc of ``io.hsmbridge.testing.Drill`` has their timing, and what they can miss.
 
     Args:
         name: a key of ``DRILLS``.

@@ -32,7 +32,11 @@ def _number(name: str, metavar: str, text: str, maximum: int = 2**31 - 1) -> Dec
 @_flag("--full", "It has no room for persistent keys, and returns DEVICE_MEMORY.")
 @_number("--slow", "MS", "Each operation takes MS milliseconds longer.")
 @_number("--limit", "N", "It returns DEVICE_BUSY above N operations per second.")
-@_flag("--real-limit", "It returns DEVICE_BUSY above the real HSM's rate of private-key operations.")
+@_flag(
+    "--real-limit",
+    "It returns DEVICE_BUSY above the real HSM's rate of private-key operations: 1,000 a second for RSA, and 1,500 for "
+    "EC (250 on an hsm1.medium).",
+)
 @click.option("--fail", metavar="KIND", help=f"Operations of this kind fail: {', '.join(KINDS)}.")
 @click.option("--code", metavar="CODE", help="The return code of failing operations; by default DEVICE_ERROR.")
 @_number("--times", "N", "Only the next N operations of the kind fail; by default all.")
@@ -44,6 +48,12 @@ def fault(**options: Any) -> dict[str, object]:
 
     Running programs see the fault with their next operation. A new fault replaces the HSM's previous one. Keys, users
     and policies do not change.
+
+    As with AWS, Java throws InternalException for a busy HSM, after three retries. For a full or unreachable HSM, it
+    throws ProviderException.
+
+    If only one HSM is busy, full, unreachable or broken, the others take over. That HSM then misses changes to users,
+    and a new persistent key still needs two working HSMs.
 
     Example:
       hsmbridge fault --busy --times 3
