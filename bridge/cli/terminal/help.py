@@ -186,7 +186,7 @@ _MEANINGS = {
     "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that do not exist",
     "HSMBRIDGE_SDK_VERSION": "the version of AWS's client",
     "HSMBRIDGE_RATE": "requests per second in production",
-    "HSMBRIDGE_REPORT_VERBOSE": "true: the report also has the operations, and what describes this machine",
+    "HSMBRIDGE_REPORT_VERBOSE": "true: the report has all operations, and more notes",
     "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_RUN": "names the run of tests, so that no other run's file counts",
     "HSMBRIDGE_CONFIG": "the configuration file",

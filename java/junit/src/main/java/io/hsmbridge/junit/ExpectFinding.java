@@ -33,7 +33,7 @@ public @interface ExpectFinding {
   String name();
 
   /**
-   * Why the program is meant to meet the refusal.
+   * Why you expect this error.
    *
    * @return a text for those who read the report; it must not be blank
    */
