@@ -63,7 +63,10 @@ def register(path: Path, approval: Approval | None) -> dict[str, object]:
 @click.option("--certificate-reference", required=True, metavar="0x..", help="As shown by list-trust-anchors.")
 @approval_option()
 def deregister(certificate_reference: str, approval: Approval | None) -> dict[str, str]:
-    """Remove a CA that issues client certificates."""
+    """Remove a CA that issues client certificates.
+
+    Open connections stay, while AWS drops those with a certificate of that CA.
+    """
     try:
         number = int(certificate_reference, 16)
     except ValueError:

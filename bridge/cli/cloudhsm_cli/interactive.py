@@ -34,7 +34,7 @@ def interactive() -> None:
 
     On a terminal, Tab completes words, and the arrow keys recall earlier lines, except those with passwords. You can
     also pipe in a script: one command per line, of up to 4 MiB; `#` starts a comment. A backslash at the end of a line
-    continues the command on the next.
+    continues the command on the next. On Windows, any other backslash is an ordinary character.
 
     Example:
       hsmbridge interactive

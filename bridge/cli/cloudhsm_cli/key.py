@@ -43,6 +43,9 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
 
     It prints JSON, a page at a time. For a table of all keys, use `keys`, which cloudhsm-cli lacks.
 
+    Here, next_token is the reference of the page's last key. With AWS, it is the number of keys to skip.
+    --starting-token takes both.
+
     Example:
       hsmbridge key list --filter attr.class=private-key attr.sign=true --verbose
     """
@@ -111,6 +114,9 @@ def set_attribute(
     """Change an attribute of a key.
 
     Only an admin can set trusted, on anybody's key. The owner changes the other attributes.
+
+    You can set wrap-template and unwrap-template only while they are empty. Write NAME=VALUE,NAME=VALUE; AWS does not
+    document its notation. In a new key's --attributes, write unwrap-template=NAME=VALUE,NAME=VALUE.
 
     Example:
       hsmbridge key set-attribute --filter attr.label=signer --name label --value old-signer

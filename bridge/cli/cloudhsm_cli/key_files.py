@@ -38,7 +38,7 @@ import_ = group("import", "Import a public key, or a key from a clone.")
 
 
 @import_.command("pem")
-@file_option("--path", required=True, text="A public key or a certificate, in PEM or DER.")
+@file_option("--path", required=True, text="One public key or certificate, in PEM, DER or OpenSSH's format.")
 @click.option("--label", required=True, help="Label of the key.")
 @choice_option("--key-type-class", _TYPES, "Type of the key in the file.")
 @attributes_option("--attributes", "the key", usage="verify")
@@ -116,6 +116,8 @@ def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> 
       ksp-key-reference       a file for a key storage provider, for any private key
       masked-object           a whole key, even if it is not extractable, for `key import masked-object` in a
                               clone of the cluster; nobody else can open it
+
+    All but pem are hsmbridge's own formats. It has no key storage provider.
 
     Example:
       hsmbridge key generate-file --encoding pem --path pub.pem --filter attr.label=pub attr.class=public-key

@@ -30,6 +30,8 @@ def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
 
     A token ends with its login, so make it and use it in `hsmbridge interactive`.
 
+    The file has one token for the whole cluster, while AWS writes one for each HSM.
+
     Example:
       hsmbridge quorum token-sign generate --service user --token token.json
       hsmbridge quorum token-sign generate --service key-usage --filter attr.label=signer --token token.json

@@ -45,6 +45,9 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
     extractable. You must own it, or be an admin, on both clusters. For the login to the destination, set
     DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge can reuse the source's login.
 
+    Both clusters must be on one machine or daemon. With AWS and in the client tree, any two clusters with a common
+    backup will do.
+
     `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the homes. For a clone on another machine,
     hsmbridge has a file, which AWS lacks: see `key generate-file --encoding masked-object`.
 
@@ -70,6 +73,9 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
     The copy has the same password, second factor and approver's key. You must be an admin on both clusters. For the
     login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge
     can reuse the source's login.
+
+    Both clusters must be on one machine or daemon. With AWS and in the client tree, any two clusters with a common
+    backup will do.
 
     `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the homes.
 

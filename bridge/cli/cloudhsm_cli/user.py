@@ -46,7 +46,10 @@ def create(username: str, role: Role, password: str | None, approval: Approval |
 @user_options
 @approval_option()
 def delete(username: str, role: Role, approval: Approval | None) -> dict[str, object]:
-    """Delete a user. You must be an admin, and the user must own no keys and not be logged in."""
+    """Delete a user. You must be an admin, and the user must own no keys and not be logged in.
+
+    It refuses if a key or a service would have too few approvers. AWS does not document that.
+    """
     with session_with_login(Role.ADMIN) as session:
         deleted = session.delete_user(role, username, approval=approval)
         return brief_user(deleted)
@@ -75,6 +78,9 @@ def change_password(
     This also unlocks the account, and the user keeps all keys. Stop the user's programs first: you cannot change the
     password of a user who is logged in to another session. If `hsmbridge init` saved the login in env.sh, that file is
     updated too.
+
+    A new password removes a second factor, and with it the approver's key. AWS documents that only with
+    --deregister-mfa.
 
     A single command logs in as an admin, unless CLOUDHSM_ROLE is crypto-user.
     """
@@ -106,6 +112,9 @@ def change_mfa(
     """Register or remove a user's second factor, an RSA key.
 
     The command writes a token. Sign it with the new key, then enter the paths of the signed token and the public key.
+
+    The key always becomes the approver's key too; AWS has --change-quorum for that. Unlike AWS's, --deregister asks
+    for no new password.
 
     Example:
       hsmbridge user change-mfa token-sign --username alice --role crypto-user --token mfa.json

@@ -49,6 +49,9 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
     You need no login, only access to the home. Each HSM of a cluster has its own log. To check that nobody
     changed the logs, use `audit verify`.
 
+    Opcodes from 0x8000 on are hsmbridge's own. Responses above 0 are PKCS#11 codes; 157 and 163 are AWS's too. The
+    reboot counter grows when the first process opens the home.
+
     Example:
       hsmbridge audit show
       hsmbridge audit show --json --since 100

@@ -188,7 +188,10 @@ Example:
 java = JdkTool(
     "java",
     "Run a Java program with the provider registered",
-    """Example:
+    """Unlike plain java, it puts two more jars on the class path, enables native access, and has no -splash. The main
+thread's stack is at most `ulimit -s`. A security manager must grant all permissions to the provider and to JPype.
+
+Example:
   hsmbridge java -cp classes com.example.Main
   hsmbridge java -jar app.jar""",
 )
