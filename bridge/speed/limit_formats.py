@@ -59,7 +59,11 @@ def table(rows: Sequence[Row]) -> str:
 
 
 def as_json(rows: Sequence[Row]) -> list[dict[str, object]]:
-    """Return the results that were measured."""
+    """Return the results that were measured.
+
+    Each has its ``ratio``. Its ``value`` and ``limit`` are ratios too, or seconds if ``against`` is empty. Such a
+    ``limit`` is the time that the ratio allows in this run.
+    """
     return [_json_of(row) for row in rows if row.rounds]
 
 

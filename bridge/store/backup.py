@@ -1,6 +1,6 @@
 """The backup file, sealed with a passphrase.
 
-docs/operating/backups.md describes the format, which all later versions read.
+docs/development/formats.md describes the format, which all later versions read.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Read the results of the probe and of ``tests/facts/run.py``; docs/testing/probe.md has their format."""
+"""Read the results of the probe and of ``tests/facts/run.py``; docs/development/formats.md has their format."""
 
 from __future__ import annotations
 

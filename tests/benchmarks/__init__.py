@@ -1,1 +1,1 @@
-"""The benchmarks of ``make bench``; docs/reference/speed.md describes them."""
+"""The benchmarks of ``make bench``; docs/development/benchmarks.md describes them."""

@@ -28,7 +28,7 @@ def test_java_has_the_version_of_the_package():
 
 
 def test_the_manual_has_the_version_of_the_package():
-    assert set(re.findall(r"io\.hsmbridge:[\w-]+:([\d.]+)", (ROOT / "docs/development/runtime.md").read_text())) == {
+    assert set(re.findall(r"io\.hsmbridge:[\w-]+:([\d.]+)", (ROOT / "docs/reference/platforms.md").read_text())) == {
         __version__
     }
 

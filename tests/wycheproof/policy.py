@@ -1,4 +1,4 @@
-"""The expected result of a vector; docs/development/vectors.md gives the reasons.
+"""The expected result of a vector.
 
 A ``valid`` vector must be accepted, with the vector's bytes. An ``invalid`` one must be refused in one of the ways that
 its kind names. The table below decides for an ``acceptable`` one; either result is right if it has no row.
@@ -19,9 +19,9 @@ class Expected(Enum):
 
 _EVERY_FLAG = "*"
 _ACCEPTABLE: dict[tuple[str, str], Expected] = {
-    ("KeywrapTest", "ShortKey"): Expected.REFUSE,
-    ("RsassaPkcs1Verify", "MissingNull"): Expected.REFUSE,
-    ("RsassaPkcs1Generate", _EVERY_FLAG): Expected.ACCEPT,
+    ("KeywrapTest", "ShortKey"): Expected.REFUSE,  # RFC 3394 wraps at least two blocks of 64 bits.
+    ("RsassaPkcs1Verify", "MissingNull"): Expected.REFUSE,  # RFC 8017, 8.2.2 compares encodings; DER has only one.
+    ("RsassaPkcs1Generate", _EVERY_FLAG): Expected.ACCEPT,  # Old hashes and small keys work within the limits.
 }
 
 

@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The result in JSON. docs/testing/probe.md has the format, and bridge/twin reads it. */
+/** The result in JSON. docs/development/formats.md has the format, and bridge/twin reads it. */
 record ResultFile(Path file) {
 
   private static final String NAME = "hsmbridge-probe.json";
