@@ -65,6 +65,16 @@ def test_pkcs11_tool_passes_its_self_test(module):
     assert output.endswith("No errors\n")
 
 
+@needs("pkcs11-tool")
+def test_the_log_says_why_pkcs11_tool_cannot_generate_a_key(module):
+    tool = ("env", "HSMBRIDGE_PKCS11_LOG=stderr", "pkcs11-tool", "--module", module.path, "--login", "--pin", PIN)
+
+    output = module.run(*tool, "--keypairgen", "--key-type", "EC:secp256r1", "--label", "opensc", code=1)
+
+    assert "CKR_ATTRIBUTE_VALUE_INVALID" in output
+    assert "PRIVATE is true on all keys: leave it out. HSMBRIDGE_PKCS11=standard allows it." in output
+
+
 @needs("p11tool")
 def test_p11tool_lists_keys(module):
     output = module.run(

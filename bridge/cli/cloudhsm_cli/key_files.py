@@ -117,7 +117,7 @@ def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> 
       masked-object           a whole key, even if it is not extractable, for `key import masked-object` in a
                               clone of the cluster; nobody else can open it
 
-    All but pem are hsmbridge's own formats. It has no key storage provider.
+    Except for pem, hsmbridge has chosen these formats, so AWS's files may differ. It has no key storage provider.
 
     Example:
       hsmbridge key generate-file --encoding pem --path pub.pem --filter attr.label=pub attr.class=public-key
