@@ -23,10 +23,20 @@ def test_links_lead_somewhere(page):
             assert anchor in anchors, target
 
 
-def test_the_readme_lists_every_page():
-    contents = text_of("README.md").partition("## Documentation")[2]
+def test_the_index_lists_every_page():
+    index = text_of("docs/README.md")
+    names = [page.removeprefix("docs/") for page in PAGES if page.startswith("docs/") and page != "docs/README.md"]
 
-    assert [page for page in PAGES if page.startswith("docs/") and f"]({page})" not in contents] == []
+    assert [name for name in names if f"]({name})" not in index] == []
+
+
+def test_messages_and_comments_name_pages_that_exist():
+    patterns = ("bridge/**/*.py", "bridge/**/*.[ch]", "java/**/*.java", "examples/**/*.java", ".ci/*", "Containerfile")
+    sources = [file for pattern in patterns for file in ROOT.glob(pattern) if file.is_file()]
+    named = {page for file in sources for page in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", file.read_text("utf-8"))}
+
+    assert named != set()
+    assert named - set(PAGES) == set()
 
 
 @pytest.mark.parametrize("page", ["docs/development/architecture.md", "CONTRIBUTING.md"])

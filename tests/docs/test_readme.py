@@ -9,10 +9,7 @@ import yaml
 from bridge import __version__
 from support.docs.pages import PAGES, block, text_of
 from support.docs.reader import GO_ON, reader
-from support.docs.steps import FIRST_STEPS, Step
-from support.examples.builds import project_of
-from support.examples.projects import output_of
-from support.needs import needs
+from support.docs.steps import FIRST_STEPS
 
 PROGRAM = """
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
@@ -60,17 +57,14 @@ def test_the_java_lines_create_a_key_with_their_attributes(java):
     assert {name: key["attributes"][name] for name in expected} == expected
 
 
-@needs("mvn")
-def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
-    project = project_of("first-test", tmp_path_factory)
-    source = project.folder / "src/test/java/SigningTest.java"
-    imports = source.read_text().partition("@CloudHsmTest")[0]
-    source.write_text(imports + block("readme-test").text)
+@pytest.mark.programs
+def test_the_python_test_passes_without_a_finding():
+    with reader() as newcomer:
+        (newcomer.folder / "test_key.py").write_text(block("readme-pytest").text)
+        output = newcomer.types("pytest test_key.py")
 
-    log = output_of(project.maven("test"), exit_code=1)
-
-    assert project.outcomes() == ["failure"]
-    block("readme-finding").assert_lines_in(log)
+    assert "1 passed" in output
+    assert "Nothing was used that AWS is known to refuse." in output
 
 
 @pytest.mark.smoke
@@ -78,8 +72,8 @@ def test_keytool_and_jarsigner_need_only_a_new_hsm():
     with reader() as newcomer:
         # tests/tools/test_from_wheel.py types the first command too, and answers its questions.
         signing = block("readme-signing").text.removeprefix("hsmbridge init\n")
-        report = Step(block("readme-check"), block("readme-report"))
-        output = newcomer.types(FIRST_STEPS[0], "jar --create --file app.jar README.md", signing, report)
+        jar = "echo hello >hello.txt && jar --create --file app.jar hello.txt"
+        output = newcomer.types(FIRST_STEPS[0], jar, signing, "hsmbridge report --check")
 
     assert "jar signed." in output
 

@@ -12,9 +12,6 @@ PAGES = sorted(
     for pattern in ("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/**/*.md", "examples/*.md", "examples/*/*.md")
     for file in ROOT.glob(pattern)
 )
-GUIDES = [page for page in PAGES if re.match(r"docs/(?!reference/|development/)", page)]
-"""Pages for somebody who has installed the command, and has no clone at hand."""
-
 ANY_TEXT = "…"
 
 _HEADING_OR_BLOCK = re.compile(r"^#+ (?P<heading>[^\n]*)|^ *```(?P<info>[^\n]*)\n(?P<text>.*?)^ *```$", re.M | re.S)
