@@ -13,6 +13,8 @@ pytestmark = pytest.mark.programs
 FINDINGS_SHOWN = {
     FIRST_PAGE: set(),
     "docs/java/approvals.md": {"approvals-in-java"},
+    "docs/java/attributes.md": {"key-not-extractable"},
+    "docs/java/sign-jars.md": set(),
     "examples/README.md": set(),
 }
 """Pages whose commands would pass in production, except for the findings that the page names."""
