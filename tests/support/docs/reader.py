@@ -23,7 +23,7 @@ from support.docs.steps import FIRST_PAGE, Step
 from support.paths import ROOT
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
 
-(GO_ON,) = re.findall(r"(?m)^\. ~/\S+$", text_of(FIRST_PAGE))
+(GO_ON,) = re.findall(r"(?m)^\. ~/\S+/env\.sh$", text_of(FIRST_PAGE))
 """What that page says to type in another terminal."""
 
 _CHECKOUT = ("LICENSE", "README.md", "bridge", "docs", "examples", "java", "pyproject.toml", "tests")
