@@ -24,7 +24,7 @@ from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KE
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
 from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Production, production_of
 
-Report = dict[str, Any]  # as in JSON; docs/testing/report.md explains the fields
+Report = dict[str, Any]  # as in JSON; docs/reference/report.md explains the fields
 
 _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
 _NOT_OPERATIONS = frozenset(

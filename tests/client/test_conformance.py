@@ -1,22 +1,27 @@
-"""The commands of docs/testing/probe.md. There is no real cluster, so a tree stands in for AWS's client."""
+"""The commands of docs/testing/probe.md, and tests/facts/run.py. A client tree stands in for AWS's client."""
 
 import json
+import re
 import shlex
 import sys
 
 from support.cli.command import run as hsmbridge
 from support.client_trees import Tree
-from support.docs.pages import Block, block
+from support.docs.pages import block
 from support.mounting import mount_namespace
 from support.needs import needs
 from support.paths import ROOT
 
 ONE_OF_EACH_INTERFACE = "AesKeySizeInBits aes_key_of_64_bits aes_key_of_8_bytes"
+RUN_ALL = (
+    ".venv/bin/python tests/facts/run.py --jar /opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
+    " --module /opt/cloudhsm/lib/libcloudhsm_pkcs11.so --cli /opt/cloudhsm/bin/cloudhsm-cli"
+)
 
 
-def run(tree: Tree, command: Block, options: str = "") -> str:
+def run(tree: Tree, command: str, options: str = "") -> str:
     runner = shlex.join([sys.executable, str(ROOT / "tests/facts/run.py")])
-    text = command.text.replace("/opt/cloudhsm", shlex.quote(str(tree.root)))
+    text = command.replace("/opt/cloudhsm", shlex.quote(str(tree.root)))
     text = text.replace(".venv/bin/python tests/facts/run.py", runner)
     return tree.ok("sh", "-c", f"{text.rstrip()} {options}")
 
@@ -40,9 +45,14 @@ def test_the_probe_finds_the_installed_client(tree, monkeypatch):
 
 
 def test_the_checks_run_against_an_installed_client(tree):
-    output = run(tree, block("conformance-run"), f"--yes --only {ONE_OF_EACH_INTERFACE}")
+    output = run(tree, RUN_ALL, f"--yes --only {ONE_OF_EACH_INTERFACE}")
 
-    block("conformance-output").assert_shows(output)
+    assert re.findall(r"(?m)^Conformance checks for (\w+): \d+ with (.+)$", output) == [
+        ("java", "cloudhsm-jce-5.18.1.jar"),
+        ("pkcs11", "libcloudhsm_pkcs11.so"),
+        ("cli", "cloudhsm-cli"),
+    ]
+    assert "The report is in facts.md." in output
     clients = json.loads((tree.root.parent / "facts.json").read_text())["clients"]
     assert clients == {"java": "5.18.0", "pkcs11": "5.18", "cli": "5.18.1"}
 
@@ -50,4 +60,4 @@ def test_the_checks_run_against_an_installed_client(tree):
 def test_classes_are_compared_without_a_cluster(new_tree, monkeypatch):
     copy_probe(new_tree, monkeypatch)
 
-    assert "0 with another signature" in run(new_tree, block("probe-classes"))
+    assert "0 with another signature" in run(new_tree, block("probe-classes").text)

@@ -25,17 +25,36 @@ GITHUB = yaml.safe_load(block("ci-github").text)["jobs"]["test"]
 GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]
 
 SOURCE = "src/test/java/ReceiptKeyTest.java"
+TEST = """\
+import io.hsmbridge.junit.CloudHsmTest;
+import java.security.*;
+import org.junit.jupiter.api.Test;
+
+@CloudHsmTest(twin = "production")
+class ReceiptKeyTest {
+  @Test
+  void signs(Provider hsm) throws Exception {
+    KeyStore keys = KeyStore.getInstance("CloudHSM");
+    keys.load(null, null);
+    Signature signature = Signature.getInstance("SHA256withECDSA", hsm);
+    signature.initSign((PrivateKey) keys.getKey("receipt-key", null));
+    signature.update("order 1".getBytes());
+    signature.sign();
+  }
+}
+"""
+FORBIDDEN_IN_FIPS_MODE = 'javax.crypto.KeyGenerator.getInstance("DESede", hsm).generateKey();'
 PASSES = "### hsmbridge: Nothing was used that AWS is known to refuse."
 MAY_FAIL = "### hsmbridge: This would fail in production."
 
 
 def new_project(parent: Path) -> Project:
-    """Follow the first two steps of the page. The repository that the pom.xml names does not exist."""
+    """Create a project that tests with a FIPS twin. The repository that the pom.xml names does not exist."""
     folder = copy_of("first-test", parent)
     (folder / "src/test/java/SigningTest.java").unlink()
 
     shutil.copytree(ROOT / "docs/example-cluster", folder / "src/test/resources/production")
-    (folder / SOURCE).write_text(block("ci-test").text)
+    (folder / SOURCE).write_text(TEST)
     return Project(folder)
 
 
@@ -99,7 +118,7 @@ def test_the_job_for_github_fails_for_what_fips_mode_forbids(runner, tmp_path):
     summary = tmp_path / "summary.md"
     report = GITHUB["env"]["HSMBRIDGE_REPORT"].replace("${{ github.workspace }}", str(runner.project.folder))
     runner.variables.update(HSMBRIDGE_REPORT=report, GITHUB_RUN_ID="1", GITHUB_STEP_SUMMARY=str(summary))
-    runner.project.edit(SOURCE, "signature.sign();", block("ci-forbidden").text)
+    runner.project.edit(SOURCE, "signature.sign();", FORBIDDEN_IN_FIPS_MODE)
     *build, check = (step["run"] for step in GITHUB["steps"] if "run" in step)
 
     built = runner.run(*build)

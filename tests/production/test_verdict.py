@@ -136,6 +136,16 @@ def test_token_keys_bring_the_advice_of_three_hsms(home):
     assert "3 HSMs to keep running while AWS replaces one" in run(home, {}, "report").stdout
 
 
+def test_a_short_report_has_the_hsms_for_a_rate(home):
+    generate_and_sign(home)
+
+    text = run(home, {}, "report", "--rate", "4000").stdout
+
+    assert "in either mode, and 4 HSMs to keep running while AWS replaces one." in text
+    assert "4,000 requests a second take 3 HSMs." in text
+    assert "Use --verbose for more notes, such as own-options." in text
+
+
 @pytest.mark.parametrize(
     "use",
     [
