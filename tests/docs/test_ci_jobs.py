@@ -53,7 +53,7 @@ def new_project(parent: Path) -> Project:
     folder = copy_of("first-test", parent)
     (folder / "src/test/java/SigningTest.java").unlink()
 
-    shutil.copytree(ROOT / "docs/example-cluster", folder / "src/test/resources/production")
+    shutil.copytree(ROOT / "tests/twin/example-cluster", folder / "src/test/resources/production")
     (folder / SOURCE).write_text(TEST)
     return Project(folder)
 

@@ -38,7 +38,7 @@ BACKUP = "cluster backup --key-file backup.key monday.backup"
     [
         [INIT],
         [f"{INIT} --hsms 3"],
-        [f"{INIT} --twin {shlex.quote(str(ROOT / 'docs/example-cluster'))}"],
+        [f"{INIT} --twin {shlex.quote(str(ROOT / 'tests/twin/example-cluster'))}"],
         [INIT, "certs create"],
         [INIT, "cluster add-hsm"],
         [INIT, "cluster clone clone"],
