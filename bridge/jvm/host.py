@@ -66,7 +66,14 @@ def start(
 ) -> Any:
     """Start a JVM in this process unless one runs, register the provider after all others, and return the provider.
 
-    A second call returns the same provider, unless :func:`stop` was called in between.
+    A second call returns the same provider, unless :func:`stop` was called in between. Ctrl-C and SIGTERM run your
+    clean-up code even during a Java call, and end the process within five seconds.
+
+    Example:
+        provider = start()
+        keys = jpype.JClass("java.security.KeyStore").getInstance("CloudHSM", provider)
+        keys.load(None, None)
+        print(list(keys.aliases()))
 
     Args:
         home: the home; by default the one that ``hsmbridge status`` shows.

@@ -180,7 +180,7 @@ class Properties:
             "hsm-type",
             partial(_member, HsmType),
             "hsm-type = hsm2m.medium",
-            "the type, or hsm1.medium; by default the twin's, or hsm2m.medium",
+            "the type, hsm1.medium or hsm2m.medium; by default the twin's, or hsm2m.medium",
         ),
     ] = None
     mode: Annotated[
@@ -198,7 +198,7 @@ class Properties:
     ] = None
     twin: Annotated[
         Sequence[NamedPath],
-        Setting("twin", _twin, "twin = production", "the files or folders of a twin, with commas between them"),
+        Setting("twin", _twin, "twin = production", "the files or folders of a twin; in the file, with commas"),
     ] = ()
     users: Annotated[
         Mapping[str, str],
@@ -237,7 +237,7 @@ class Properties:
             "key-password.LABEL",
             _either_password,
             "key-password.signer = changeit",
-            "the password of an imported key, if it is not that of its file",
+            "the password of an imported key, if it has its own",
         ),
     ] = field(default_factory=dict)
     certificates: Annotated[
@@ -246,7 +246,7 @@ class Properties:
             "certificate.LABEL",
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
-            "a new certificate for a pair of the twin, or an imported one; the label `*` means all that bring none",
+            "a new certificate for an imported pair or a twin's; the label `*` means all pairs without one",
         ),
     ] = field(default_factory=dict)
     jce: Annotated[
@@ -264,7 +264,7 @@ class Properties:
             "configure-pkcs11",
             partial(_switches, "pkcs11"),
             "configure-pkcs11 = --enable-certificate-storage",
-            "those of `configure-pkcs11`; without this line, the library has those of `configure-jce`",
+            "the switches of `configure-pkcs11`; by default those of `configure-jce`",
             parses_blank=True,
         ),
     ] = None
@@ -293,7 +293,7 @@ class Properties:
             "fail-on",
             partial(_member, FailOn),
             "fail-on = fails",
-            "only certain harm fails a test; the default is `may-fail`, and `never` lets all pass",
+            "which findings fail a test: `may-fail` (possible failures too), `fails` (only certain ones) or `never`",
         ),
     ] = FailOn.MAY_FAIL
 

@@ -355,9 +355,29 @@ def _add_tests(config: pytest.Config, part: RunReport) -> None:
 def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
     """A new, empty HSM for this test, with a crypto user.
 
-    ``cloudhsm.session`` is logged in; ``cloudhsm.user`` and ``cloudhsm.password`` log in elsewhere. During the test
-    HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
-    With hsmbridge.properties, it has that file's users and keys, and further variables name the machine's files.
+    During the test, HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the
+    same HSM. A Java program may still call ``login``, unless hsmbridge.properties has ``environment-login``.
+    ``setup_method`` and earlier fixtures run before the HSM exists, so let fixtures that need it take this one.
+
+    Members:
+        home: the HSM's folder.
+        user, password, admin_user, admin_password: the logins.
+        session: a session for Python code, logged in as the crypto user.
+        host, port, ca_file: the address for TLS, and its CA.
+        pkcs11_library: a library that reaches this HSM without any variable; not on Windows.
+        operations(label): what the HSM has done with the keys of a label, such as ``{"sign": 2}``.
+        reset(), report(), drill(...), fault(...): see ``bridge.testing.hsm.TemporaryHsm``.
+
+    Read the address or the library before you start a program. The first read restarts the daemon, which ends
+    programs' session keys. The daemon ends with the test, even if pytest is killed. pytest-xdist works.
+
+    With hsmbridge.properties, the HSM has that file's users and keys, and variables such as HSMBRIDGE_KEYSTORE name its
+    files. The library is among them only if a line has ``pkcs11`` in its key, because it takes a process for each
+    test. In pytest's own process, load it by its variable, and not from a path that the file has chosen.
+
+    The marker ``cloudhsm`` alone also gives an HSM, unless the test, a fixture or conftest.py sets HSMBRIDGE_HOME.
+    That home then applies, needs its own login variables, and is not judged. A home under your own XDG_DATA_HOME or
+    HOME applies only if conftest.py or a fixture of a wider scope has created it.
     """
     return _cloudhsm_of_test
 
@@ -411,7 +431,17 @@ def _aws_process() -> Iterator[AwsEndpoint]:
 
 @pytest.fixture
 def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> Iterator[AwsEndpoint]:
-    """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it."""
+    """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it.
+
+    Members:
+        url: the address of all services.
+        access_key, secret_key: an access key with all permissions.
+        variables: those that it has set, with no_proxy and NO_PROXY to bypass a proxy.
+        session, client("kms"): a session and a client of boto3.
+        active_cluster(): creates a cluster with a crypto user; its ``variables`` select it and log in.
+        home: the ``--home`` for commands such as ``hsmbridge aws add-role``, until the next reset.
+        reset(): deletes everything, as happens after each test. The address stays.
+    """
     from bridge.production.report_file import observations_from_json
     from bridge.testing.pytest_marker import give_marked_hsm
     from bridge.testing.run_report import observations_in
@@ -449,7 +479,18 @@ def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) ->
     """The JCE provider of this test's ``cloudhsm``, logged in and registered as CloudHSM in a JVM of this process.
 
     Unless the project has started a JVM, the first such test does; ``jpype.JClass`` reaches its classes,
-    and those of the setting ``cloudhsm_classpath``.
+    and those of the setting ``cloudhsm_classpath``. ``JClass`` runs a class's static initializer, so call it in a test,
+    or in a fixture that takes this one. A static field may keep a key only if hsmbridge.properties declares it.
+
+    Your class may create one provider in each test. With hsmbridge.properties, that provider replaces this one, and is
+    not logged in unless the file has ``environment-login``. In a static field, it stays logged in, and moves to the
+    HSM of each test with the same file. A forgotten ``login`` goes unnoticed if the class takes the fixture's provider,
+    or runs in another process.
+
+    If you start the JVM yourself, leave AWS's jar off its class path. The plugin adds hsmbridge's jar and
+    ``cloudhsm_classpath``. This provider replaces one that you have registered, until the test ends. The marker
+    ``cloudhsm`` does so too, unless you have chosen an HSM with ``bridge.jvm.start(home)`` or a system property.
+    A provider object that your fixture has kept stays with its own HSM, and is not judged.
     """
     from bridge.testing.jvm_loan import JvmLoan
     from bridge.testing.pytest_jvm import make_way_for_jvm

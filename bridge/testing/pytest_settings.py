@@ -21,8 +21,11 @@ OPTIONS = {
     "classpath": "a folder, a jar or FOLDER/* with your classes, for cloudhsm_provider; may be repeated",
     "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
     "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
-    "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default",
-    "accept": "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated",
+    "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default without a file",
+    "accept": (
+        "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated. "
+        "xfail accepts no finding"
+    ),
     "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
 }
 INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}

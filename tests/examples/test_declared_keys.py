@@ -20,7 +20,9 @@ def test_spring_boot_serves_https_from_the_hsm(tmp_path_factory):
     log = output_of(project.build_as(block("spring-https-example")))
 
     assert project.outcomes() == ["passed"]
-    assert PASSES in log
+    block("https-test-run").assert_part_of(block("spring-https-example").text)
+    block("https-test-output").assert_lines_in(log)
+    block("first-test-pass").assert_lines_in(log)
 
 
 def test_a_module_signs_through_sunpkcs11_in_parallel_forks(tmp_path_factory):

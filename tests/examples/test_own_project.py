@@ -15,7 +15,6 @@ from support.examples.publishing import published
 from support.needs import needs
 from support.paths import ROOT
 
-CLONE = "/path/to/hsmbridge"
 JUNIT_4 = "junit:junit:4.13.2"
 SUREFIRE = "org.apache.maven.surefire:surefire"
 VINTAGE = "org.junit.vintage:junit-vintage-engine:5.14.5"
@@ -149,11 +148,11 @@ def test_a_surefire_that_merges_results_makes_no_flake_of_a_finding(surefire, an
 @pytest.mark.soak
 def test_the_page_on_pytest_needs_only_what_it_installs(tmp_path):
     subprocess.run([sys.executable, "-m", "venv", tmp_path / "venv"], check=True)
-    install = block("install-for-pytest").text.replace(CLONE, str(ROOT))
+    install = f"python -m pip install '{ROOT}[aws]'\n" + block("install-for-pytest").text
     script = "\n".join([". venv/bin/activate", install, *(step.script for step in steps("docs/testing/pytest.md"))])
     # Until the fixture has named its server, boto3 reaches nobody.
     environment = {**os.environ, "AWS_ENDPOINT_URL": "http://127.0.0.1:9", "AWS_EC2_METADATA_DISABLED": "true"}
 
     ran = subprocess.run(["bash", "-ec", script], cwd=tmp_path, env=environment, capture_output=True, text=True)
 
-    assert "3 passed" in output_of(ran)
+    assert output_of(ran).count("2 passed") == 2

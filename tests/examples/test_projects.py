@@ -32,7 +32,6 @@ def test_every_folder_is_listed():
 @pytest.mark.parametrize(
     "file",
     [
-        "docs/testing/builds.md",
         "docs/testing/junit.md",
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",
@@ -48,7 +47,7 @@ def test_every_folder_is_listed():
     ],
 )
 def test_the_file_names_this_version(file):
-    version = r"(?:<hsmbridge.version>|hsmbridge-\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
+    version = r"(?:<hsmbridge.version>|hsmbridge[-:]\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
     assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 

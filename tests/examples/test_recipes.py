@@ -11,7 +11,7 @@ from bridge import __version__
 from bridge.jvm import find_jdk
 from support.docs.pages import block
 from support.examples.builds import ALARM, Project, project_of
-from support.examples.projects import EXAMPLES, REPOSITORY, commands_in, install_stand_in, maven, output_of
+from support.examples.projects import REPOSITORY, commands_in, install_stand_in, maven, output_of
 from support.needs import needs
 
 pytestmark = needs("mvn")
@@ -67,16 +67,9 @@ def advised_line(project: Project, file: str) -> str:
     return re.search(rf" of {file}:\n +(.*)", case.trace)[1]
 
 
-def test_the_recipe_for_maven_is_the_example_with_the_version_of_aws():
-    pom = re.sub(r"<!--.*-->", "", (EXAMPLES / "maven/pom.xml").read_text())
-
-    block("maven-recipe").assert_part_of(pom.replace("${cloudhsm.version}", "5.18.0"))
-
-
-def test_the_recipe_for_gradle_is_the_example_with_the_version_of_aws():
-    build = (EXAMPLES / "gradle/build.gradle").read_text()
-
-    block("gradle-recipe").assert_part_of(build.replace("$cloudhsmVersion", "5.18.0"))
+def test_the_manual_has_the_lines_of_the_examples():
+    assert MAVEN_LINE in block("first-pom").text
+    assert GRADLE_LINE in block("first-gradle-build").text
 
 
 def test_the_manual_installs_the_jar_that_the_recipes_name(tmp_path, tmp_path_factory):

@@ -46,6 +46,7 @@ def test_each_user_of_init_has_the_files_password_and_options_override(save, tmp
 
     assert f"Created an HSM in {home}" in made.stdout
     assert "export HSM_USER=orders" in made.stdout
+    assert "export HSMBRIDGE_KEYSTORE=" in made.stdout
     listed = answer(run(home, {"HSM_USER": "batch", "HSM_PASSWORD": "other-password"}, "key", "list"))
     assert {each["attributes"]["label"] for each in listed["matched_keys"]} == {"data", "receipts:Public"}
 

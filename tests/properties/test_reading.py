@@ -14,8 +14,6 @@ from bridge.properties.lines import Line, lines_of, unescaped
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import SETTINGS
 from bridge.twin.plan import plan_of
-from properties.manual import table
-from support.paths import ROOT
 
 FILE = """mode = fips
 # Production
@@ -274,5 +272,5 @@ def test_all_examples_of_the_table_are_read(save):
     assert file.lines.keys() == SETTINGS.keys()
 
 
-def test_the_manual_has_the_table():
-    assert table() in (ROOT / "docs/testing/keys.md").read_text()
+def test_an_unknown_key_points_to_the_table(save):
+    assert "docs/reference/settings.md lists all." in refusal(save("cluster-mode = fips"))

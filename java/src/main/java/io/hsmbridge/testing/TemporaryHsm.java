@@ -28,6 +28,9 @@ import java.util.Optional;
  * <p>Until it is closed, the system properties {@code HSM_USER} and {@code HSM_PASSWORD} are those
  * of its crypto user, so that providers created by the tested program use the same HSM. JCA's
  * provider list is global, so a JVM has only one such HSM at a time.
+ *
+ * <p>It ignores {@code hsmbridge.properties}, unless the option {@code --properties} names that
+ * file. Of the options, only {@code --as-aws} and {@code --aws-limits} make it strict.
  */
 public final class TemporaryHsm implements TestHsm, AutoCloseable {
 
@@ -84,6 +87,9 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
 
   /**
    * Returns the home: the folder that holds this HSM.
+   *
+   * <p>It is removed when the tests end, or after a crash by the next run. To keep the HSM, copy
+   * the folder during the test.
    *
    * @return an absolute path; set {@code HSMBRIDGE_HOME} to it for programs that the test starts
    */

@@ -162,7 +162,8 @@ public interface TestHsm {
 
   /**
    * Returns what the HSM has done with the keys of a label, since the test began or the HSM was
-   * reset. A signature that another provider has made is not among them.
+   * reset. A signature that another provider has made is not among them. Nor is a signature or an
+   * encryption that has failed.
    *
    * @param label the one that the keys had at that time
    * @return the number of each operation that has happened: {@code generate}, {@code import},

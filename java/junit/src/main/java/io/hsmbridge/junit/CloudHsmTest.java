@@ -43,6 +43,18 @@ import org.junit.jupiter.api.parallel.Resources;
  * HSM of their own. {@link #asAws}, {@link #awsLimits} and {@link #rollback} always count as named,
  * because Java cannot tell them from their defaults. Without the file, an annotation that names a
  * cluster, or nothing at all, replaces the one around it.
+ *
+ * <p>An HSM for another cluster still has the file's users and keys. System properties such as
+ * {@code hsmbridge.keystore} follow it, while the paths that the file has chosen stay with the
+ * file's HSM.
+ *
+ * <p>Without the file, only annotated tests have an HSM, and each Spring context has its own. The
+ * provider comes after all others. The system properties {@code HSM_USER} and {@code HSM_PASSWORD}
+ * hold the login of {@code alice}, or of the twin's default user. The providers and both properties
+ * are restored after each test.
+ *
+ * <p>On a {@code ParameterizedClass}, this package's annotations need at least JUnit 5.14.2 or
+ * 6.0.2.
  */
 @Documented
 @Inherited
@@ -84,6 +96,8 @@ public @interface CloudHsmTest {
   /**
    * The description of a real cluster, whose users and keys the HSM gets.
    *
+   * <p>Within one process, twins from the same files have the same key material.
+   *
    * @return files or folders, in the working directory or else among the test resources
    */
   String[] twin() default {};
@@ -120,6 +134,10 @@ public @interface CloudHsmTest {
   /**
    * The isolation of tests. Turn it off if tests build on each other, or if the program creates a
    * key at its first use and keeps it in a static field or a bean.
+   *
+   * <p>A rollback covers keys, session keys, users, settings and faults. Keys from static
+   * initializers and from the start of beans stay. Without it, all changes stay until the class
+   * ends.
    *
    * @return whether each test's changes of the HSM are undone
    */

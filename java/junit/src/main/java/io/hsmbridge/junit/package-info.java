@@ -1,5 +1,44 @@
 /**
  * The extension for JUnit 5 and 6: {@link io.hsmbridge.junit.CloudHsmTest} gives tests an emulated
  * AWS CloudHSM, and fails those that would fail in production.
+ *
+ * <h2>The file hsmbridge.properties</h2>
+ *
+ * <p>With this file among the test resources, all tests share one HSM, and need no annotation. The
+ * HSM starts with the first provider of any class loader, or before the tests if the file declares
+ * keys or files. The application's provider stays registered and logged in. If a later test runs
+ * the start-up code again, its provider replaces the old one, and its login succeeds.
+ *
+ * <p>Tests never connect to a real cluster. They connect only to an hsmbridge that they have
+ * started, that has hsmbridge's own CA, or that hsmbridge's variables name.
+ *
+ * <h2>What a finding fails</h2>
+ *
+ * <p>With JUnit 5 or 6 and with Spock, a finding fails the test that caused it. One from {@code
+ * BeforeAll} or {@code AfterAll} fails the class. With another engine, such as Cucumber or JUnit
+ * 4's, the run fails at its end, and names the test. Findings in start-up code and in AWS's API
+ * count too. If tests run in parallel within one JVM, a finding may fail another test that runs at
+ * the same time.
+ *
+ * <p>If the JVM repeats such a test, as for Surefire's {@code rerunFailingTestsCount}, the test
+ * fails again. With Gradle 8, the plugin test-retry can hide a failure of the run. Use Gradle 9.3
+ * or newer, or set {@code failOnPassedAfterRetry = true}.
+ *
+ * <p>Only the report at the end of the JVM has {@code too-few-hsms}, and the findings of beans that
+ * close at that time. To fail for them too, check the report as in docs/testing/ci.md.
+ *
+ * <h2>Frameworks</h2>
+ *
+ * <p>All of Spring's contexts share the HSM of the file. A class that describes another cluster
+ * gets another context, whose HSM lasts as long as Spring caches it. When Spring pauses, resumes or
+ * evicts a context, its beans work on their own HSM, with the findings that their test class has
+ * accepted or expected. Any other finding fails the running test if that shares the HSM, and
+ * otherwise the run. If a finding stops Spring's start, Maven prints it at the end, below "There
+ * was an error in the forked process".
+ *
+ * <p>Quarkus starts one application for all classes, so describe the cluster only in the file.
+ *
+ * <p>Micronaut starts the application again for each class. It then finds the persistent keys of
+ * its last start, as in production.
  */
 package io.hsmbridge.junit;
