@@ -1,4 +1,4 @@
-"""The loss of a region, as docs/operating/clusters.md describes it."""
+"""The loss of a region, with one home for each region and a backup in a file."""
 
 import os
 import runpy

@@ -44,8 +44,14 @@ _ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
     """Back up the running cluster to FILE. An existing file is replaced.
 
-    It holds all users, keys, policies and certificates, and is encrypted with a passphrase. AWS's API and the console
-    do not list it: they show only the automatic backups of `hsmbridge aws`.
+    It holds users, persistent keys, policies and certificates, but no audit log, configuration file or env.sh. It is
+    encrypted with a passphrase or a key file. Keep that, because `restore` needs it.
+
+    A backup is a copy of the running HSM with the most keys. It lacks the users that this HSM missed, so first check
+    that `hsmbridge user list` shows full coverage.
+
+    AWS makes no backups on request, so the report lists this command. AWS's API and the console show only the automatic
+    backups of `hsmbridge aws`.
 
     Example:
       hsmbridge cluster backup monday.backup
@@ -94,6 +100,9 @@ def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str |
 
     The clone is a new cluster with one HSM, in an empty or new folder. It starts with the same users, passwords, keys
     and policies, and is independent from then on.
+
+    It gets its own master key and HSM identifiers, but keeps the TLS certificates, so clients need only its address.
+    On a machine with another name, run `hsmbridge certs renew --host NAME` afterwards.
 
     Example:
       hsmbridge cluster restore --home /srv/hsm-2 monday.backup

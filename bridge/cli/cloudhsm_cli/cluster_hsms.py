@@ -96,6 +96,9 @@ def add(address: str) -> dict[str, object]:
 
     It starts as a copy of a running HSM, with its users, policies and keys. In a cluster created through AWS's API, it
     gets a subnet address and a backup is made first, as with CreateHsm.
+
+    To replace an HSM whose files are damaged, first delete its subfolder of hsms in the home. The first HSM has no
+    subfolder: if its files are damaged, switch to a clone.
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
         if aws:

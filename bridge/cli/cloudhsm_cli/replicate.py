@@ -45,6 +45,9 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
     extractable. You must own it, or be an admin, on both clusters. For the login to the destination, set
     DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge can reuse the source's login.
 
+    No approvals are needed. But only an admin can replicate a trusted key or a key with quorum values, because an old
+    copy could undo later restrictions.
+
     Both clusters must be on one machine or daemon. With AWS and in the client tree, any two clusters with a common
     backup will do.
 

@@ -57,7 +57,12 @@ def delete(username: str, role: Role, approval: Approval | None) -> dict[str, ob
 
 @user.command("list")
 def list_() -> dict[str, object]:
-    """List the users. No login is needed."""
+    """List the users. No login is needed.
+
+    A field is "inconsistent" where the running HSMs differ. Passwords are not compared. For cluster-coverage, repeat
+    the command that an HSM missed. For role, delete the user in both roles, and create it again. For locked or mfa, set
+    a new password.
+    """
     with session_without_login() as session:
         missed = session.partial_users()
         unequal = session.unequal_users()

@@ -58,6 +58,11 @@ def xks(
     --certificate, it uses the certificate that `hsmbridge certs create` makes. Its files are in the folder xks of the
     home; serve.log has every request.
 
+    A key must be AES-256, with encrypt and decrypt. Its label can have up to 128 letters, digits, dots, underscores and
+    hyphens. To rotate it, create another key with the same label: the newest encrypts, and the older ones still
+    decrypt. To rotate an access key, run add-key, give the new one to KMS, and run remove-key. A renewed certificate
+    needs no restart.
+
     Example:
       hsmbridge key generate-symmetric aes --label orders --key-length-bytes 32 \\
           --attributes encrypt=true decrypt=true

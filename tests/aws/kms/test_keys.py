@@ -232,6 +232,6 @@ def test_every_operation_of_the_model_exists():
 
 def test_the_docs_list_the_unsupported_specs():
     (names,) = re.findall(
-        r"all key specs but ([^.]+)\.", (Path(__file__).parents[3] / "docs/operating/kms.md").read_text()
+        r"all key specs but ([^.]+)\.", (Path(__file__).parents[3] / "docs/reference/aws.md").read_text()
     )
     assert set(re.findall(r"`([^`]+)`", names)) == set(service_model("kms").shape_for("KeySpec").enum) - SPECS.keys()

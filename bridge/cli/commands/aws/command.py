@@ -142,6 +142,9 @@ def aws(
     terminal, it also prints a one-time link to the console. The first user has all permissions; its access key is in a
     file that only you can read. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
 
+    The server takes its region from AWS_REGION, AWS_DEFAULT_REGION or ~/.aws/config; the default is us-east-1. Restart
+    it to change its options.
+
     Example:
       eval "$(hsmbridge aws)"
       aws cloudhsmv2 describe-clusters
@@ -376,6 +379,12 @@ def console(timeout: float) -> None:
     """Print a link that opens the console.
 
     The link works once, within ten minutes, in a browser on this machine.
+
+    You can also open /console, and log in with any user's access key. That user's IAM policy applies. To activate a
+    cluster, log in to it or read its report, a user needs hsmbridge's own action cloudhsm:Connect. The whole report
+    needs a user of the first account, with that action on * and on every cluster.
+
+    A login ends after 12 idle hours, and a login to a cluster after 15 idle minutes.
     """
     info = _wait_for_server(timeout)
     link = _new_link(info)
@@ -439,6 +448,10 @@ def share_key(arn: str, accounts: Sequence[str]) -> None:
     """Share a KMS key with other accounts, as AWS RAM does.
 
     They can list it, and encrypt and decrypt with it. Accounts that you leave out lose access.
+
+    The key gets a second policy, AWS_RAM. A Deny in its default policy still applies. The other accounts' users also
+    need permission in their own IAM policy. They find the key with `list-keys --resource-owners
+    OTHER_ACCOUNTS_VIA_RAM`.
     """
     from bridge.aws.kms.key_sharing import share
 
@@ -452,6 +465,7 @@ def move_clock(time: float) -> None:
     """Move the clock of clusters, backups and KMS keys forward.
 
     This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
+    aws:CurrentTime in policies moves too. Logs, metrics and request signatures keep the real time.
     """
     with open_database() as records, closing(StoredCounts(aws_folder(default_home()))) as observations:
         Clock(records).move(time)

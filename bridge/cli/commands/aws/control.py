@@ -25,6 +25,11 @@ def control() -> None:
     This is for test frameworks; HsmBridgeContainer runs it in the container. A second one is refused. It first prints
     {"cluster": NAME}, and then answers the requests about NAME as `hsmbridge temporary` does, except accept and check.
     "NAME reset" returns the cluster and the resources of AWS's API to their state at the start of this command.
+    So keep it running for all your tests, and send one request per line, such as "NAME --fail sign".
+
+    A reset also restores faults, but not destroyed KMS key material. It does not touch IAM, the clock, logs, the
+    report, or other clusters and backups that existed at the start. Programs stay logged in, unless it removes their
+    user. The requests save and restore cover only the cluster's contents.
 
     Example:
       docker exec -i hsm hsmbridge aws control
