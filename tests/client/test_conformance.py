@@ -60,4 +60,7 @@ def test_the_checks_run_against_an_installed_client(tree):
 def test_classes_are_compared_without_a_cluster(new_tree, monkeypatch):
     copy_probe(new_tree, monkeypatch)
 
-    assert "0 with another signature" in run(new_tree, block("probe-classes").text)
+    output = run(new_tree, block("probe-classes").text)
+
+    assert "0 with another signature" in output
+    block("probe-classes-output").assert_part_of(output)

@@ -56,7 +56,7 @@ def test_the_build_fails_with_its_finding_and_passes_after_the_remedy(folder, bu
     project = folder / "orders"
     write_project(project, build_file, delivery.FOLDER / "maven")
     if sys.platform == "win32":
-        # Gradle's defect with umlauts: see "Build errors" in docs/testing/builds.md.
+        # Gradle's defect with umlauts: see docs/troubleshooting.md.
         (project / "gradle.properties").write_text(f"org.gradle.jvmargs=-Dfile.encoding={locale.getencoding()}\n")
     command = build_command(build_file)
 

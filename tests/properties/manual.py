@@ -54,7 +54,7 @@ def _code(*texts: str) -> str:
 
 def _row(meaning: str, line: str, other: Spellings) -> str:
     cells = [meaning, line, _code(other.annotation), _code(other.pytest), _code(other.option, other.variable)]
-    return "|" + "".join(f" {cell} |" if cell else "|" for cell in cells)
+    return "|" + "".join(f" {cell} |" if cell else " |" for cell in cells)
 
 
 def table() -> str:
