@@ -17,7 +17,6 @@ FINDINGS_SHOWN = {
     "docs/java/sign-jars.md": set(),
     "docs/operating/aws-api.md": set(),
     "docs/operating/backups.md": set(),
-    "docs/operating/kms.md": set(),
     "examples/README.md": set(),
 }
 """Pages whose commands would pass in production, except for the findings that the page names."""
