@@ -1,4 +1,4 @@
-"""The parts of docs/java/sign-jars.md that need Maven."""
+"""The parts of docs/java/sign-jars.md and jwt.md that need Maven, and what those pages only describe."""
 
 import base64
 import os
@@ -10,26 +10,28 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from support.docs.pages import Block, block
-from support.docs.reader import GO_ON, Reader, reader
-from support.docs.steps import FIRST_STEPS, Step
+from support.docs.reader import Reader, reader
+from support.docs.steps import Step, steps
 from support.examples.findings import objections
 from support.examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven
 from support.needs import needs
 
-pytestmark = needs("mvn")
+pytestmark = pytest.mark.programs
+
+INIT, LOGIN, KEY, REQUEST, CA, IMPORT, SIGN, VERIFY, _ = steps("docs/java/sign-jars.md")
 
 
 @pytest.fixture
 def follower() -> Iterator[Reader]:
-    """Somebody who has created an HSM."""
+    """Somebody who has created an HSM in the strict mode."""
     with reader() as somebody:
-        somebody.types(FIRST_STEPS[0])
+        somebody.types(INIT.script.replace("hsmbridge init", "hsmbridge init --as-aws"))
         yield somebody
 
 
 def variables_of(follower: Reader) -> dict[str, str]:
     """Return the home and the passwords that the reader's terminal has."""
-    lines = follower.types(GO_ON, "env | grep ^HSM").splitlines()
+    lines = follower.types(LOGIN, "env | grep ^HSM").splitlines()
     return dict(line.split("=", 1) for line in lines)
 
 
@@ -48,8 +50,8 @@ def pom_with(plugin: str) -> str:
 
 
 def public_key(follower: Reader, label: str):
-    export = f"hsmbridge key generate-file --home jwt-hsm --encoding pem --path {label} --filter attr.label={label}"
-    follower.types(GO_ON, export)
+    export = f"hsmbridge key generate-file --encoding pem --path {label} --filter attr.label={label}"
+    follower.types(LOGIN, export)
     return load_pem_public_key((follower.folder / label).read_bytes())
 
 
@@ -58,8 +60,30 @@ def signature_and_data(token: str) -> tuple[bytes, bytes]:
     return base64.urlsafe_b64decode(f"{signature}=="), data.encode()
 
 
+def test_repeating_the_steps_renews_the_certificate(follower):
+    follower.types(LOGIN, KEY, REQUEST, CA, IMPORT)
+
+    follower.types(LOGIN, REQUEST, CA, f"{IMPORT.script.rstrip()} --replace", SIGN, VERIFY)
+
+
+def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
+    follower.types(LOGIN, KEY, "hsmbridge certificate self-signed --label product --keystore product.p12")
+    placeholder = b"product".hex()
+
+    output = follower.types(
+        LOGIN,
+        "jar --create --file wrong.jar product.p12",
+        f"jarsigner -keystore product.p12 -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD wrong.jar {placeholder}",
+        "jarsigner -verify wrong.jar",
+    )
+
+    assert "jar signed." in output
+    assert "the jar will be treated as unsigned" in output
+
+
+@needs("mvn")
 def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
-    follower.types(GO_ON, FIRST_STEPS[1])
+    follower.types(LOGIN, KEY, REQUEST, CA, IMPORT)
     (follower.folder / "pom.xml").write_text(pom_with(block("jarsigner-plugin").text))
 
     log = type_maven(follower, block("jarsigner-plugin-build"), "-X")
@@ -68,17 +92,19 @@ def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
     assert "jar verified." in follower.types("jarsigner -verify target/*.jar")
     (command,) = (line for line in log.splitlines() if "Executing:" in line)
     assert [word for word in command.split("'") if word.startswith(("-storepass", "-keypass"))] == ["-storepass:env"]
-    (database,) = follower.folder.glob("home/**/hsm.db")
+    (database,) = follower.folder.glob("home/**/hsmbridge/hsm.db")
     assert objections(database.parent) == {}
 
 
+@needs("mvn")
 def test_nimbus_signs_valid_tokens_in_the_strict_mode(follower):
     type_maven(follower, block("jwt-library"))
-    follower.types(GO_ON, block("jwt-keys").text, Step(block("jwt-program")))
+    follower.types(LOGIN, block("jwt-keys").text, Step(block("jwt-program")))
 
-    output = follower.types(GO_ON, block("jwt-run").text)
+    output = follower.types(LOGIN, block("jwt-run").text, "hsmbridge report --check")
 
     block("jwt-output").assert_shows(output)
+    assert "Nothing was used that AWS is known to refuse." in output
     rs256, es256 = output.splitlines()[:2]
     public_key(follower, "jwt-rsa-public").verify(*signature_and_data(rs256), padding.PKCS1v15(), SHA256())
 
@@ -87,14 +113,16 @@ def test_nimbus_signs_valid_tokens_in_the_strict_mode(follower):
     public_key(follower, "jwt-ec-public").verify(der, data, ec.ECDSA(SHA256()))
 
 
+@needs("mvn")
 def test_both_mistakes_with_es256_are_found(follower):
     type_maven(follower, block("jwt-library"))
     program = block("jwt-program").text.replace("signer.getJCAContext().setProvider(hsm);", "")
     end_of_main = "\n  }"
-    program = program.replace(end_of_main, block("jwt-trap").text + end_of_main, 1)
+    p1363 = 'Signature.getInstance("SHA256withECDSAinP1363Format", hsm);'
+    program = program.replace(end_of_main, p1363 + end_of_main, 1)
     (follower.folder / "Jwts.java").write_text(program)
 
-    output = follower.types(GO_ON, block("jwt-keys").text, f"! ({block('jwt-run').text}) 2>&1")
+    output = follower.types(LOGIN, block("jwt-keys").text, f"! ({block('jwt-run').text}hsmbridge report --check) 2>&1")
 
-    block("jwt-trap-output").assert_part_of(output)
+    assert "NoSuchAlgorithmException: no such algorithm: SHA256withECDSAinP1363Format" in output
     assert "provider-by-key-ec" in output

@@ -63,8 +63,11 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     PKCS#7, they are matched to their private key in the HSM.
 
     A JKS or JCEKS file whose own password is lost opens with an empty one, if you know the passwords of its keys.
+    Nothing then proves that the file is unchanged, so check its certificates.
 
-    Either all keys are imported or none. Their aliases become their labels. If the import is interrupted, repeat it.
+    Either all keys are imported or none; through a daemon, this holds for each batch of 256. Their aliases become their
+    labels. If the import is interrupted, repeat it.
+
     keytool and jarsigner read the keystore file with -storetype CloudHSM. An existing file keeps its entries.
 
     Example:

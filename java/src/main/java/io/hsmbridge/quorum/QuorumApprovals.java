@@ -3,7 +3,7 @@ package io.hsmbridge.quorum;
 import java.security.Provider;
 
 /**
- * Approvals for keys with quorum values, which sign only if several users approve. This is an
+ * Approvals for keys with quorum values, which sign only if several users approve. This is a
  * finding: the provider of AWS cannot use such keys.
  *
  * <pre>
@@ -14,6 +14,13 @@ import java.security.Provider;
  *
  * <p>Without a handler, the file that {@code hsmbridge.approval.file} names is used, see {@link
  * TokenFileHandler}.
+ *
+ * <p>Each signature or MAC needs a new token. A user has only one token for each key, so a second
+ * program's token replaces the first program's. With too few approvals, {@code Mac} throws a {@code
+ * KeyUsageException}, and {@code Signature} a {@code SignatureException} with that cause.
+ *
+ * <p>The provider cannot wrap a key that needs approvals to be managed, or unwrap with it. Use
+ * {@code hsmbridge key} for that.
  */
 public final class QuorumApprovals {
 
