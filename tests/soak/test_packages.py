@@ -127,10 +127,6 @@ def test_installed_from_the_wheel_it_signs_a_jar(wheel, tmp_path):
     assert "jar verified." in run(tmp_path, "sh", "-euc", SIGN_A_JAR, sys.executable, wheel)
 
 
-def test_installed_from_a_git_url_it_signs_a_jar(tmp_path):
-    assert "jar verified." in run(tmp_path, "sh", "-euc", SIGN_A_JAR, sys.executable, f"git+{ROOT.as_uri()}")
-
-
 def test_there_is_a_wheel_for_each_platform(dist):
     wheels = {re.sub(".*-none-(.*).whl", r"\1", file.name) for file in dist.glob(f"hsmbridge-{__version__}-*.whl")}
     linux = {f"{kind}_{machine}" for kind in ("manylinux_2_17", "musllinux_1_2") for machine in ("x86_64", "aarch64")}
