@@ -6,6 +6,7 @@ from bridge.cluster import hsm_lifecycle
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.findings.observations import AVAILABILITY_CHECK
 from bridge.engine.mechanisms.parameters import Gcm
+from bridge.engine.operations import generation
 from bridge.engine.state.peers import MembershipChanged
 from bridge.store.home.stored_counts import read_uses
 from support.engine.samples import new_aes, refused, run_after
@@ -75,3 +76,20 @@ def test_key_that_is_deleted_during_a_search_is_not_reported_as_unavailable(clus
 
     run_after(monkeypatch, hsm, "all", lambda: owner.destroy(key))
     assert session.find({}) == []
+
+
+def test_key_is_generated_once_if_its_hsm_stops_right_after_storing_it(cluster, other, second, monkeypatch):
+    hsm_lifecycle.add(cluster)
+    session = log_in(cluster, "alice")
+    add_keys = generation.add_keys
+
+    def add_keys_and_stop(context, *arguments):
+        add_keys(context, *arguments)
+        monkeypatch.setattr(generation, "add_keys", add_keys)
+        hsm_lifecycle.stop(other, context.hsm.membership.identifier)
+
+    monkeypatch.setattr(generation, "add_keys", add_keys_and_stop)
+    key = new_aes(session, TOKEN=True)
+
+    assert len(cluster.refreshed_hsms()) == 2
+    assert session.find({}) == [key]

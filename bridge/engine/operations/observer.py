@@ -150,7 +150,8 @@ class Observer:
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this key, and record the findings that the key needs."""
-        self.observations.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.settings.mode.name}"))
+        # No refresh here: a new key is stored already, and after an error the cluster would generate a second one.
+        self.observations.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.mode.name}"))
         if obj is None:
             return self.observations.counter(Observation(operation))
 

@@ -19,7 +19,7 @@ from bridge.engine.model.audit import Entry, Opcode
 from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.profiles import PROFILES, HsmType, Profile
 from bridge.engine.model.quorum import Token
-from bridge.engine.model.settings import MtlsEnforcement, Settings
+from bridge.engine.model.settings import Mode, MtlsEnforcement, Settings
 from bridge.engine.model.users import Actor, Role, User
 from bridge.engine.state.change_recorder import ChangeRecorder
 from bridge.engine.state.checkpoints import CheckpointStack
@@ -210,6 +210,11 @@ class State(Locking):
     def profile(self) -> Profile:
         """The limits and rules of this HSM's type, which never changes."""
         return self._profiles[self._settings.hsm_type]
+
+    @property
+    def mode(self) -> Mode:
+        """Whether this HSM is in FIPS mode, which never changes. Unlike :attr:`settings`, it cannot raise."""
+        return self._settings.mode
 
     def count(self, asymmetric: bool = False) -> int:
         """Return the number of token keys, or of asymmetric ones, with damaged ones; the limit for the fault "full"."""
