@@ -17,9 +17,9 @@ from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.keys.attributes import Value
 from bridge.engine.model.audit import Entry, Opcode
 from bridge.engine.model.objects import Certificate, HsmObject
-from bridge.engine.model.profiles import PROFILES, HsmType, Profile
+from bridge.engine.model.profiles import PROFILES, HsmType, Mode, Profile
 from bridge.engine.model.quorum import Token
-from bridge.engine.model.settings import Mode, MtlsEnforcement, Settings
+from bridge.engine.model.settings import MtlsEnforcement, Settings
 from bridge.engine.model.users import Actor, Role, User
 from bridge.engine.state.change_recorder import ChangeRecorder
 from bridge.engine.state.checkpoints import CheckpointStack
