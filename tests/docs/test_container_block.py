@@ -67,9 +67,11 @@ def test_without_a_container_it_does_not_ask_aws():
         assert newcomer.types(no_container, START, LOGIN.script, "echo end") == "end\n"
 
 
-def test_the_options_for_production_make_a_fips_cluster():
+def test_the_options_for_production_make_a_fips_cluster_that_signs_too():
+    start = block("container-fips").text
+
     with reader() as newcomer:
-        status = newcomer.types(_DOCKER, block("container-fips").text, _WAIT, "docker exec hsm hsmbridge status", _STOP)
+        status = newcomer.types(_DOCKER, start, _WAIT, *SIGNING[1:], "docker exec hsm hsmbridge status", _STOP)
 
     assert "mode fips" in status
 
@@ -78,7 +80,7 @@ def test_the_commands_for_kubernetes_create_a_key_and_a_login():
     """There is no Kubernetes here, so only the commands inside the pod run. The manifests have tests of their own."""
     blocks = (block("kubernetes-start"), block("kubernetes-login"), block("kubernetes-application"))
 
-    with reader() as newcomer:
+    with reader(in_a_clone=True) as newcomer:
         printed = newcomer.types(_DOCKER, _KUBECTL, *(each.text for each in blocks), _STOP)
         secret = (newcomer.folder / "hsm-login").read_text()
 

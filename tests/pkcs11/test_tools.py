@@ -145,11 +145,11 @@ def openssl(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_the_manuals_commands_for_the_provider_sign_a_request(module, openssl, tmp_path):
     path = f"PATH={openssl.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"
     login = [f"{name}={value}" for name, value in command.ALICE.items()]
-    commands = block("openssl-provider").text.replace("attr.label=signer", "attr.label=tools")
+    commands = block("openssl-provider").text.replace("attr.label=gateway", "attr.label=tools")
 
     module.run("env", "-C", tmp_path, path, *login, "sh", "-ec", commands)
 
-    assert "verify OK" in module.run("openssl", "req", "-in", tmp_path / "signer.csr", "-verify", "-noout")
+    assert "verify OK" in module.run("openssl", "req", "-in", tmp_path / "gateway.csr", "-verify", "-noout")
 
 
 @needs("debian")

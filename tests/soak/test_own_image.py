@@ -141,7 +141,7 @@ def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp
         host.types(tmp_path, block("own-compose-keys").text, **PROJECT)
         printed = host.types(tmp_path, block("own-compose-run").text, **PROJECT)
         report = host.types(tmp_path, block("own-compose-report").text, **PROJECT)
-        host.types(tmp_path, block("own-compose-down").text, **PROJECT)
+        host.types(tmp_path, "docker compose down --volumes", **PROJECT)
 
     block("own-compose-run-output").assert_shows(printed)
     block("own-compose-report-output").assert_shows(report)

@@ -22,6 +22,12 @@ from support.paths import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "slirp4netns")]
 
+WITH_A_TWIN = r"""
+docker rm -fv hsm
+docker run -d --name hsm -p 127.0.0.1:4566:4566 -p 127.0.0.1:2223:2223 \
+    -v "$PWD/production:/twin:ro" hsmbridge --twin /twin --as-aws
+"""
+
 GRADLE_PROJECT = """
 plugins { id 'java' }
 dependencies {
@@ -101,7 +107,7 @@ def test_the_container_is_replaced_with_other_options(machine, tmp_path):
     shutil.copytree(EXAMPLES / "testcontainers/src/test/production", tmp_path / "production")
     describe = "aws cloudhsmv2 describe-clusters --query 'Clusters[].[Mode,length(Hsms)]' --output text"
     fips = [block("container-fips").text, LOGIN.script, describe]
-    twin = [block("container-twin").text, LOGIN.script, "echo $HSM_USER"]
+    twin = [WITH_A_TWIN, LOGIN.script, "echo $HSM_USER"]
     other_port = [block("container-other-port").text, "echo $AWS_ENDPOINT_URL_CLOUDHSM_V2", describe]
 
     lines = paste([START.script, *fips, *twin, *other_port], machine, tmp_path).splitlines()
@@ -121,6 +127,7 @@ def test_the_example_builds_as_its_readme_says(machine, tmp_path):
     )
 
     block("testcontainers-verify-output").assert_part_of(output)
+    block("testcontainers-signing-output").assert_part_of(output)
 
 
 @needs("iptables", "mvn")

@@ -148,7 +148,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   /**
    * Makes this a twin of the cluster that the files or folders describe. {@link #getUser()} is one
-   * of its users.
+   * of its users; choose it with {@code withEnv("HSM_USER", name)}.
    *
    * @param files the files or folders, on this computer
    * @return this container
@@ -190,6 +190,9 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    *
    * <p>Docker Engine before version 28 may then publish this container at other ports. This class's
    * methods follow them, but an address or a provider that you got earlier stops working.
+   *
+   * <p>The client is in a volume, which is removed if this container stops after the application.
+   * Otherwise it is removed when the JVM ends.
    *
    * @param <T> the class of the application's container
    * @param application a container that is not started yet
