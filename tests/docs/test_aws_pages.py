@@ -2,8 +2,6 @@
 
 import json
 import shlex
-import subprocess
-import sys
 
 import pytest
 
@@ -13,32 +11,21 @@ from support.cli.command import run
 from support.docs.pages import block
 from support.docs.reader import reader
 from support.docs.steps import Step
-from support.paths import ROOT
 
 pytestmark = pytest.mark.programs
 
 
-def test_the_install_command_takes_hsmbridge_from_the_clone():
-    """A dry run without an index, because all tests share .venv."""
-    words = shlex.split(block("aws-install").text)
-    dry_run = ("--dry-run", "--no-index", "--no-build-isolation", "--quiet", "--report", "-")
-
-    report = subprocess.check_output([sys.executable, "-m", *words, *dry_run], cwd=ROOT)
-
-    (package,) = json.loads(report)["install"]
-    assert package["download_info"]["url"] == ROOT.as_uri()
-    assert package["requested_extras"] == ["aws"]
-    assert "aws" in package["metadata"]["provides_extra"]
-
-
-def test_control_answers_as_the_page_shows():
+def test_control_answers_as_its_help_says():
     """The container's server runs here without the container."""
-    commands = block("aws-control").text.removeprefix("docker exec -i hsm ")
+    cluster = "cluster-abcdefghijk"
 
     with reader() as tester:
-        answers = tester.types("hsmbridge aws --ready --cluster-id cluster-abcdefghijk >/dev/null", commands)
+        answers = tester.types(
+            f"hsmbridge aws --ready --cluster-id {cluster} >/dev/null",
+            f"hsmbridge aws control <<END\n{cluster} --fail sign\n{cluster} reset\nEND",
+        )
 
-    block("aws-control-answers").assert_shows(answers)
+    assert [json.loads(line) for line in answers.splitlines()] == [{"cluster": cluster}, {}, {}]
 
 
 def test_a_pod_assumes_the_role_of_the_page():

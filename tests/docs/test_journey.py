@@ -5,27 +5,43 @@ import re
 import pytest
 
 from support.docs.reader import reader
-from support.docs.steps import FIRST_STEPS, needed_by, steps
+from support.docs.steps import FIRST_STEPS, Step, steps
+from support.examples.findings import objections
 
 pytestmark = pytest.mark.programs
 
-JOURNEY = ("docs/operating/aws-api.md", "docs/operating/clusters.md", "docs/operating/kms.md", "docs/clients/pkcs11.md")
+SIGNATURE = r"(?m)^[0-9a-f]{512}$"
+
+
+def with_an_hsm(page: str) -> list[Step]:
+    """Return the steps of a page for a reader who has an HSM already."""
+    return [step for step in steps(page) if not step.creates_the_hsm]
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():
     create = FIRST_STEPS[0].script
     program = FIRST_STEPS[-1].script
+    start_kms, *use_kms = steps("docs/operating/kms.md")
+
     with reader() as newcomer:
-        newcomer.types(
+        said = newcomer.types(
             *FIRST_STEPS,
-            *(step for page in JOURNEY for step in steps(page) if not step.creates_the_hsm and not needed_by([step])),
+            *with_an_hsm("docs/operating/aws-api.md"),
+            # The page says that Java programs follow this switch too.
+            'hsmbridge configure --cluster-id "$CLUSTER" --hsm-ca-cert customerCA.crt',
+            "hsmbridge key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537"
+            " --public-label signer-public --private-label signer --private-attributes sign=true",
+            program,
+            'hsmbridge configure remove-cluster --cluster-id "$CLUSTER"',
             "hsmbridge aws --stop",
             "hsmbridge serve --stop",
+            start_kms,
+            *use_kms,
+            "hsmbridge aws --stop",
         )
-
-        report = newcomer.types("hsmbridge report --json")
-        for finding in ("cluster-at-once", "hsm-at-once", "connect-at-once", "users-while-hsm-starts", "any-subnet"):
-            assert finding not in report
+        in_the_new_cluster = re.findall(SIGNATURE, said)[-1]
+        assert "any-subnet" not in newcomer.types("hsmbridge report --json")
+        assert objections(newcomer.folder / "home" / "hsmbridge-kms") == {}
 
         create_again = f"{create.rstrip()} 2>&1 || true"
         (go_on,) = re.findall(r"To go on with that, type `([^`]+)`", newcomer.types(create_again))
@@ -34,10 +50,16 @@ def test_nothing_is_lost_from_page_to_page_or_overnight():
             go_on,
             program,
             'eval "$(hsmbridge aws)"',
+            # The AWS CLI retries after a fault.
+            "hsmbridge aws fault cloudhsmv2 describe-clusters CloudHsmInternalFailureException",
             "aws cloudhsmv2 describe-clusters --query 'Clusters[].State' --output text",
+            start_kms,
             "aws kms describe-custom-key-stores --query 'CustomKeyStores[].ConnectionState' --output text",
             "for key in $(aws kms list-keys --query 'Keys[].KeyId' --output text); do",
             '    aws kms encrypt --key-id "$key" --plaintext aGVsbG8= --query EncryptionAlgorithm --output text',
             "done",
         )
-        assert re.search(r"^[0-9a-f]{512}\nACTIVE\tACTIVE\nCONNECTED\n(SYMMETRIC_DEFAULT\n){2}$", said, re.MULTILINE)
+
+    (in_the_first_cluster,) = re.findall(SIGNATURE, said)
+    assert in_the_first_cluster != in_the_new_cluster
+    assert said.splitlines()[-4:] == ["ACTIVE\tACTIVE", "CONNECTED", "SYMMETRIC_DEFAULT", "SYMMETRIC_DEFAULT"]

@@ -29,5 +29,6 @@ def test_the_commands_of_a_page_work_in_their_order(page):
     with reader(in_a_clone=page.startswith("examples/")) as follower:
         follower.types(*steps(page))
         if page in FINDINGS_SHOWN:
-            homes = [database.parent for database in follower.folder.glob("**/hsm.db")]
+            # The further HSMs of a cluster, in its folder hsms, have no report of their own.
+            homes = [file.parent for file in follower.folder.glob("**/hsm.db") if "hsms" not in file.parts]
             assert {name for home in homes for name in objections(home)} == FINDINGS_SHOWN[page]
