@@ -9,6 +9,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.session.cluster_addresses import aws_records
+from bridge.cli.session.known_clusters import known_clusters
 from bridge.cluster.cluster_lookup import clusters_from_environment, home_of
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -97,7 +98,10 @@ def _create_hsm_command(identifier: str) -> str | None:
         return None
 
     zone = next(iter(cluster.get("SubnetMapping", ())), "ZONE")
-    return f"`aws cloudhsmv2 create-hsm --cluster-id {for_shell(identifier)} --availability-zone {for_shell(zone)}`"
+    regions = {known.identifier: known.region for known in known_clusters(default_home())}
+    region = regions.get(identifier) or "REGION"
+    place = f"--region {for_shell(region)} --availability-zone {for_shell(zone)}"
+    return f"`aws cloudhsmv2 create-hsm --cluster-id {for_shell(identifier)} {place}`"
 
 
 def _warn_once(text: str) -> None:

@@ -111,7 +111,8 @@ def test_cluster_without_an_hsm_names_create_hsm(home, without_hsm, others):
     if others:
         create_unactivated_home(home / "clusters" / "blue")
     refused = run(home, ALICE, "keys", "--cluster-id", without_hsm).stderr
-    create = f"`aws cloudhsmv2 create-hsm --cluster-id {without_hsm} --availability-zone eu-central-1b`"
+    place = "--region eu-central-1 --availability-zone eu-central-1b"
+    create = f"`aws cloudhsmv2 create-hsm --cluster-id {without_hsm} {place}`"
     assert refused == f"hsmbridge: The cluster {without_hsm} has no HSM yet: create one with {create}.\n"
 
 
