@@ -70,6 +70,9 @@ def start(
     clean-up code even during a Java call, and end the process within five seconds.
 
     Example:
+        import jpype
+        from bridge.jvm import start
+
         provider = start()
         keys = jpype.JClass("java.security.KeyStore").getInstance("CloudHSM", provider)
         keys.load(None, None)

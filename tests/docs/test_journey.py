@@ -1,16 +1,25 @@
 """Somebody who goes from page to page in one terminal, and comes back the next day."""
 
 import re
+from textwrap import dedent
 
 import pytest
 
-from support.docs.reader import reader
-from support.docs.steps import FIRST_STEPS, Step, steps
+from bridge.jvm import start
+from support.docs.pages import PAGES
+from support.docs.reader import GO_ON, reader
+from support.docs.steps import FIRST_STEPS, Step, needed_by, steps
 from support.examples.findings import objections
+from support.needs import needs
 
 pytestmark = pytest.mark.programs
 
 SIGNATURE = r"(?m)^[0-9a-f]{512}$"
+SHARING_A_HOME = [
+    page
+    for page in PAGES
+    if re.match("docs/(java|testing|operating|clients)/", page) and any(step.creates_the_hsm for step in steps(page))
+]
 
 
 def with_an_hsm(page: str) -> list[Step]:
@@ -63,3 +72,26 @@ def test_nothing_is_lost_from_page_to_page_or_overnight():
     (in_the_first_cluster,) = re.findall(SIGNATURE, said)
     assert in_the_first_cluster != in_the_new_cluster
     assert said.splitlines()[-4:] == ["ACTIVE\tACTIVE", "CONNECTED", "SYMMETRIC_DEFAULT", "SYMMETRIC_DEFAULT"]
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(1800)
+@needs(*needed_by(step for page in SHARING_A_HOME for step in steps(page)))
+def test_the_guides_work_one_after_the_other_in_one_home():
+    with reader() as newcomer:
+        before = newcomer.types(*FIRST_STEPS)
+        for page in SHARING_A_HOME:
+            # Lists of keys and users are longer than the page shows, so only the exit codes count.
+            newcomer.types(*(step.script for step in with_an_hsm(page)))
+        after = newcomer.types(GO_ON, FIRST_STEPS[-1])
+
+    assert re.findall(SIGNATURE, before) == [after.strip()]
+
+
+def test_the_example_of_start_lists_the_key_of_the_first_steps():
+    example = dedent(start.__doc__.partition("Example:")[2].partition("Args:")[0])
+    with reader() as newcomer:
+        (newcomer.folder / "aliases.py").write_text(example)
+        said = newcomer.types(*FIRST_STEPS[:2], GO_ON, "python aliases.py")
+
+    assert said == "['signer']\n"
