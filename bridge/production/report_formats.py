@@ -307,7 +307,7 @@ def _operations(report: Report, spelling: Spelling) -> Iterator[str]:
 
 def _size_advice(report: Report, spelling: Spelling) -> str:
     if report["rate"] is None:
-        return f"Name production's requests a second ({spelling.rate}) to learn how many HSMs they take."
+        return f"Give production's requests per second ({spelling.rate}) to learn how many HSMs you need."
     if report["hsms"] is None:
         return rate_sentence(report)
 

@@ -9,6 +9,7 @@ from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, Object
 from bridge.engine.notations import FIELDS
 from bridge.pkcs11.attributes import VENDOR_DEFINED, with_defaults
 from support.docs.pages import text_of
+from support.paths import ROOT
 
 MEANINGS = {
     Attribute.LABEL: "the key's name and keystore alias",
@@ -23,7 +24,7 @@ MEANINGS = {
     Attribute.DERIVE: "may derive other keys",
     Attribute.EXTRACTABLE: "may be wrapped",
     Attribute.WRAP_WITH_TRUSTED: "only a trusted key may wrap it",
-    Attribute.PRIVATE: "is visible only after login",
+    Attribute.PRIVATE: "only its users see it; always true",
     Attribute.TRUSTED: "an admin has marked it as trusted",
     Attribute.SENSITIVE: "PKCS#11 cannot read its value",
     Attribute.MODIFIABLE: "its attributes may change",
@@ -87,6 +88,12 @@ def _default(attribute: Attribute, defaults: Callable[[ObjectClass], Attributes]
     return {rule.classes: "true", frozenset({SECRET}): "only secret keys"}[frozenset(classes)]
 
 
+def _pkcs11_name(attribute: Attribute) -> str:
+    """Return the name that the module's headers define: the standard's, or else the vendor's."""
+    headers = "".join(file.read_text() for file in ROOT.glob("bridge/pkcs11/include/*.h"))
+    return min(re.findall(rf"\bCKA_(?:CLOUDHSM_)?{attribute.name}\b", headers), key=len)
+
+
 def _java_name(attribute: Attribute) -> str | None:
     name = _RENAMED_IN_JAVA.get(attribute, attribute.name)
     return name if name in JAVA_CONSTANTS else None
@@ -111,7 +118,7 @@ def table_of_names() -> str:
     rows = []
     for attribute, meaning in MEANINGS.items():
         if RULES[attribute].default is None:
-            names = (_java_name(attribute), f"CKA_{attribute.name}", _COMMAND_LINE_NAMES.get(attribute))
+            names = (_java_name(attribute), _pkcs11_name(attribute), _COMMAND_LINE_NAMES.get(attribute))
             rows.append([meaning, *(f"`{name}`" if name else "" for name in names)])
     return _table(["meaning", "Java", "PKCS#11", "command line"], rows)
 

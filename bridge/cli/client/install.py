@@ -69,6 +69,10 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
     engine. Programs and scripts that were written for AWS's client then run unchanged. A second run updates the
     programs and keeps etc/. AWS's real client is never overwritten.
 
+    Without --configure, copy the CA to etc/customerCA.crt, and run the configure tools. For OpenSSL, set
+    OPENSSL_ENGINES to lib/engines, or link cloudhsm.so in OpenSSL's engines folder to
+    lib/libcloudhsm_openssl_engine.so.
+
     Example:
       export HSMBRIDGE_HOME=~/new-hsm
       hsmbridge aws --ready

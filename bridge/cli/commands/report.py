@@ -61,7 +61,7 @@ _EFFECT_IN_TABLE = {
     type=click.IntRange(1, MAX_RATE),
     metavar="N",
     envvar="HSMBRIDGE_RATE",
-    help="Production's requests a second, to learn how many HSMs they take.",
+    help="Production's requests per second, to learn how many HSMs you need.",
 )
 @click.option(
     "--verbose",

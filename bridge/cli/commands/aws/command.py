@@ -139,8 +139,12 @@ def aws(
     """Serve AWS's own API to its CLI, its SDKs and Terraform.
 
     Starts a background server, unless one is running, and prints the variables that point AWS's clients to it. On a
-    terminal, it also prints a one-time link to the console. The first user has all permissions; its access key is in a
-    file that only you can read. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
+    terminal, it also prints a one-time link to the console. The server's files are in the home's folder aws, where
+    cloudtrail.jsonl logs all calls.
+
+    The first user is admin of account 111122223333, and has all permissions. Its access key is in aws/credentials,
+    which only you can read. Requests need a signature or a trusted web identity; only the jars are public. Web pages of
+    another origin are refused.
 
     The server takes its region from AWS_REGION, AWS_DEFAULT_REGION or ~/.aws/config; the default is us-east-1. Restart
     it to change its options.
@@ -149,6 +153,9 @@ def aws(
       eval "$(hsmbridge aws)"
       aws cloudhsmv2 describe-clusters
       hsmbridge aws --stop
+
+    On macOS, a port of 127.0.0.1 stands in for each HSM's address. If that port is taken, the cluster's serve.log says
+    what to do; until then, clients can reach another HSM with the same CA.
 
     On Windows, start `hsmbridge aws --foreground` in another terminal. In PowerShell, the example's first line is then
     `hsmbridge aws | Invoke-Expression`.

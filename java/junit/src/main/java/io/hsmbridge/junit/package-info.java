@@ -9,6 +9,10 @@
  * keys or files. The application's provider stays registered and logged in. If a later test runs
  * the start-up code again, its provider replaces the old one, and its login succeeds.
  *
+ * <p>At a path that the file chooses, hsmbridge never overwrites what it has not written. A second
+ * fork waits three seconds for such a path, and then fails. The system properties work with any
+ * number of forks.
+ *
  * <p>Tests never connect to a real cluster. They connect only to an hsmbridge that they have
  * started, that has hsmbridge's own CA, or that hsmbridge's variables name.
  *

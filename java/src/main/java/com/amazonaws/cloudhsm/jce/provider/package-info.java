@@ -76,8 +76,8 @@
  * <h2>The KeyStore</h2>
  *
  * <ul>
- *   <li>Public keys come last in {@code aliases}. {@code getKey} and {@code isKeyEntry} find one
- *       only if nothing else has its label.
+ *   <li>Public keys come last in {@code aliases}. {@code getKey} finds one only if no other key has
+ *       its label, and {@code isKeyEntry} only if nothing else has.
  *   <li>{@code setKeyEntry} refuses a certificate for another key at once. AWS fails only in the
  *       TLS handshake.
  *   <li>A search for {@code KeyType.EC} finds Ed25519 keys too, as with AWS. {@code EC_PARAMS}
