@@ -123,7 +123,7 @@ def test_the_example_builds_as_its_readme_says(machine, tmp_path):
     build = block("testcontainers-verify").text.strip()
 
     output = run_script(
-        ["sh", "-eu"], f'{service}{build} -Dimage="$IMAGE"', machine, copy_of("testcontainers", tmp_path)
+        ["sh", "-eu"], f'{service}{build} --batch-mode -Dimage="$IMAGE"', machine, copy_of("testcontainers", tmp_path)
     )
 
     block("testcontainers-verify-output").assert_part_of(output)
