@@ -32,8 +32,7 @@ def test_every_folder_is_listed():
 @pytest.mark.parametrize(
     "file",
     [
-        "docs/builds.md",
-        "docs/testing.md",
+        "docs/testing/junit.md",
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",
         "examples/gradle/build.gradle",
@@ -48,7 +47,7 @@ def test_every_folder_is_listed():
     ],
 )
 def test_the_file_names_this_version(file):
-    version = r"(?:<hsmbridge.version>|hsmbridge-\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
+    version = r"(?:<hsmbridge.version>|hsmbridge[-:]\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
     assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 

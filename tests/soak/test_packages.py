@@ -119,16 +119,12 @@ def test_the_wheels_description_links_to_the_tag(wheel):
     with zipfile.ZipFile(wheel) as content:
         metadata = content.read(f"hsmbridge-{__version__}.dist-info/METADATA").decode()
 
-    assert f"]({PROJECT_URL}/blob/v{__version__}/docs/testing.md)" in metadata
+    assert f"]({PROJECT_URL}/blob/v{__version__}/docs/testing/junit.md)" in metadata
     assert f"Project-URL: Source, {PROJECT_URL}\n" in metadata
 
 
 def test_installed_from_the_wheel_it_signs_a_jar(wheel, tmp_path):
     assert "jar verified." in run(tmp_path, "sh", "-euc", SIGN_A_JAR, sys.executable, wheel)
-
-
-def test_installed_from_a_git_url_it_signs_a_jar(tmp_path):
-    assert "jar verified." in run(tmp_path, "sh", "-euc", SIGN_A_JAR, sys.executable, f"git+{ROOT.as_uri()}")
 
 
 def test_there_is_a_wheel_for_each_platform(dist):

@@ -157,7 +157,7 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
 FIRST_KEY = """\
 hsmbridge keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer \\
     -keystore keys.p12 -storetype CloudHSM"""
-"""The command that creates the key of docs/getting-started.md."""
+"""The command that creates the key of docs/first-steps.md."""
 FIRST_SIGNATURE = "hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer"
 
 keytool = JdkTool(
@@ -188,7 +188,10 @@ Example:
 java = JdkTool(
     "java",
     "Run a Java program with the provider registered",
-    """Example:
+    """Unlike plain java, it puts two more jars on the class path, enables native access, and has no -splash. The main
+thread's stack is at most `ulimit -s`. A security manager must grant all permissions to the provider and to JPype.
+
+Example:
   hsmbridge java -cp classes com.example.Main
   hsmbridge java -jar app.jar""",
 )
