@@ -50,7 +50,7 @@ def test_the_printed_remedies_work(machine, tmp_path):
 
     (line,) = re.findall("add `(.*)` to the file of `--cloudhsm-properties`", output)
     (expect,) = re.findall('If you expect this error, add `(.*)="ecdsa-p1363=REASON"`', output)
-    (rate,) = re.findall(r"requests a second \((.*)\)", output)
+    (rate,) = re.findall(r"requests per second \((.*)\)", output)
     (tmp_path / "file").write_text(line)
     options = ["--cloudhsm-properties=file", f"{expect}=ecdsa-p1363=A probe", f"{rate}=5"]
 
