@@ -319,6 +319,7 @@ def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
 def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -> None:
     """Refuse to return a key in clear unless that is allowed (user guide, "java-lib-configs-getencoded")."""
     if not switched_on:
+        _require_extractable(obj)  # the switch would not help
         raise HsmError(
             ReturnCode.KEY_UNEXTRACTABLE,
             f"{obj} stays in the HSM: clear key extraction is off. "

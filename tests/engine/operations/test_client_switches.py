@@ -29,6 +29,11 @@ def test_they_replace_those_of_the_hsm(hsm, session, admin):
         log_in(hsm, "alice", SessionRules(switches=ClientSwitches())).export(new_key(session))
 
 
+def test_no_switch_is_advised_for_a_key_that_is_not_extractable(session):
+    with refused(ReturnCode.KEY_UNEXTRACTABLE, "EXTRACTABLE", "it never leaves the HSM"):
+        session.export(new_key(session, EXTRACTABLE=False))
+
+
 @pytest.mark.parametrize("attributes", [{"EXTRACTABLE": False}, {"WRAP_WITH_TRUSTED": True}])
 def test_a_protected_key_stays_inside(hsm, session, attributes):
     with refused(ReturnCode.KEY_UNEXTRACTABLE, *attributes):
