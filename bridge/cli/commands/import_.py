@@ -120,18 +120,18 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     else:
         written = _count(source.certificates, "certificate")
         click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
-        _explain_gaps(file, content, whole)
+        _explain_gaps(content, whole)
 
 
-def _explain_gaps(file: Path, content: Source, matched: Source) -> None:
+def _explain_gaps(content: Source, matched: Source) -> None:
     """Say if a chain stops short while certificates are left over. A reply that only lacks its root is usual."""
     unused = set(content.trusted.values()).difference(*matched.chains.values())
     short = [alias for alias, chain in matched.chains.items() if chain[-1].issuer != chain[-1].subject]
     if unused and short:
         click.echo(
             f"Left out: {_count(len(unused), 'other certificate')}. "
-            f"The chain of {_quoted_list(short)} reaches no root. "
-            f"If an intermediate certificate is missing, add it to {printable(file)}, and import again with --replace."
+            f"An intermediate or the root is missing for {_quoted_list(short)}: "
+            "put the whole chain into one PEM file, and import that with --replace."
         )
 
 

@@ -48,7 +48,8 @@ def test_a_reply_without_its_intermediate_is_explained(importer):
     shell("""openssl req -x509 -key ec.key -subj /CN=middle -CA ca.pem -CAkey ca.key -out middle.pem
         openssl x509 -req -in rsa.csr -CA middle.pem -CAkey ec.key -set_serial 7 | cat - ca.pem >reply""")
     importer.imports("rsa.key")
-    assert "Left out: 1 other certificate. The chain of 'rsa' reaches no root." in importer.imports("reply")
+    output = importer.imports("reply")
+    assert "Left out: 1 other certificate. An intermediate or the root is missing for 'rsa': " in output
 
     shell("cat middle.pem ec.pem >>reply")
     assert importer.imports("reply --replace") == "Wrote 3 certificates of 'rsa' to keys.p12.\n"
