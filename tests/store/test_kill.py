@@ -18,6 +18,8 @@ from support.users import log_in
 
 pytestmark = pytest.mark.programs
 
+KEPT_KEYS = 1000
+
 
 def churn_and_kill(home: Path, seed: int, seconds: float) -> list[list]:
     """Run two processes that create and destroy keys, kill them, and return the lines that they printed."""
@@ -37,6 +39,15 @@ def keys_in_the_log(home: Path) -> set[int]:
         for opcode in (Opcode.GENERATE_KEY_PAIR, Opcode.TOMBSTONE_OBJECT)
     )
     return created - destroyed
+
+
+def make_room(home: Path, keys: dict[int, str]) -> None:
+    """Destroy all but the newest keys, because a fast machine would fill the HSM."""
+    with opened(home) as hsm:
+        session = log_in(hsm, "alice")
+        for handle in list(keys)[:-KEPT_KEYS]:
+            session.destroy(handle)
+            del keys[handle]
 
 
 @pytest.mark.parametrize(
@@ -76,6 +87,7 @@ def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds,
         assert found == keys
         assert keys_in_the_log(home) == found.keys()
         assert verify_audit(home, lambda: None)
+        make_room(home, keys)
     assert keys
 
 
