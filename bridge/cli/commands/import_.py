@@ -120,10 +120,10 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     else:
         written = _count(source.certificates, "certificate")
         click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
-        _explain_gaps(content, whole)
+        _explain_gaps(keystore, content, whole)
 
 
-def _explain_gaps(content: Source, matched: Source) -> None:
+def _explain_gaps(keystore: Path, content: Source, matched: Source) -> None:
     """Say if a chain stops short while certificates are left over. A reply that only lacks its root is usual."""
     unused = set(content.trusted.values()).difference(*matched.chains.values())
     short = [alias for alias, chain in matched.chains.items() if chain[-1].issuer != chain[-1].subject]
@@ -131,7 +131,7 @@ def _explain_gaps(content: Source, matched: Source) -> None:
         click.echo(
             f"Left out: {_count(len(unused), 'other certificate')}. "
             f"An intermediate or the root is missing for {_quoted_list(short)}: "
-            "put the whole chain into one PEM file, and import that with --replace."
+            f"put the whole chain into one PEM file, and run `hsmbridge import FILE --keystore {for_shell(keystore)}`."
         )
 
 

@@ -52,7 +52,8 @@ def test_a_reply_without_its_intermediate_is_explained(importer):
     assert "Left out: 1 other certificate. An intermediate or the root is missing for 'rsa': " in output
 
     shell("cat middle.pem ec.pem >>reply")
-    assert importer.imports("reply --replace") == "Wrote 3 certificates of 'rsa' to keys.p12.\n"
+    command = advice(output)[0].replace("FILE", "reply")
+    assert importer.run(command).stdout == "Wrote 3 certificates of 'rsa' to keys.p12.\n"
     assert chains() == {"rsa": der("reply", "middle.pem", "ca.pem")}
 
 
