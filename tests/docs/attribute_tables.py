@@ -26,7 +26,7 @@ MEANINGS = {
     Attribute.WRAP_WITH_TRUSTED: "only a trusted key may wrap it",
     Attribute.PRIVATE: "only its users see it; always true",
     Attribute.TRUSTED: "an admin has marked it as trusted",
-    Attribute.SENSITIVE: "PKCS#11 cannot read its value",
+    Attribute.SENSITIVE: "PKCS#11 cannot read its value; not for public keys",
     Attribute.MODIFIABLE: "its attributes may change",
     Attribute.DESTROYABLE: "may be deleted",
     Attribute.WRAP_TEMPLATE: "wraps only keys with these attributes",
