@@ -120,18 +120,21 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     else:
         written = _count(source.certificates, "certificate")
         click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
-        _explain_gaps(keystore, content, whole)
+        _explain_gaps(keystore, label, content, whole)
 
 
-def _explain_gaps(keystore: Path, content: Source, matched: Source) -> None:
+def _explain_gaps(keystore: Path, label: str | None, content: Source, matched: Source) -> None:
     """Say if a chain stops short while certificates are left over. A reply that only lacks its root is usual."""
     unused = set(content.trusted.values()).difference(*matched.chains.values())
     short = [alias for alias, chain in matched.chains.items() if chain[-1].issuer != chain[-1].subject]
     if unused and short:
+        options = f"--keystore {for_shell(keystore)}"
+        if label:
+            options += f" --label {for_shell(label)}"
         click.echo(
             f"Left out: {_count(len(unused), 'other certificate')}. "
             f"An intermediate or the root is missing for {_quoted_list(short)}: "
-            f"put the whole chain into one PEM file, and run `hsmbridge import FILE --keystore {for_shell(keystore)}`."
+            f"put the whole chain into one PEM file, and run `hsmbridge import FILE {options}`."
         )
 
 

@@ -14,6 +14,8 @@ from support.needs import needs
 pytestmark = pytest.mark.programs
 
 LEGACY = "-provider legacy -provider default"
+REPLY_WITHOUT_INTERMEDIATE = """openssl req -x509 -key ec.key -subj /CN=middle -CA ca.pem -CAkey ca.key -out middle.pem
+    openssl x509 -req -in rsa.csr -CA middle.pem -CAkey ec.key -set_serial 7 | cat - ca.pem >reply"""
 
 
 def advice(message: str) -> list[str]:
@@ -45,8 +47,7 @@ def test_certificates_can_be_imported_after_their_key(importer):
 
 
 def test_a_reply_without_its_intermediate_is_explained(importer):
-    shell("""openssl req -x509 -key ec.key -subj /CN=middle -CA ca.pem -CAkey ca.key -out middle.pem
-        openssl x509 -req -in rsa.csr -CA middle.pem -CAkey ec.key -set_serial 7 | cat - ca.pem >reply""")
+    shell(REPLY_WITHOUT_INTERMEDIATE)
     importer.imports("rsa.key")
     output = importer.imports("reply")
     assert "Left out: 1 other certificate. An intermediate or the root is missing for 'rsa': " in output
@@ -55,6 +56,16 @@ def test_a_reply_without_its_intermediate_is_explained(importer):
     command = advice(output)[0].replace("FILE", "reply")
     assert importer.run(command).stdout == "Wrote 3 certificates of 'rsa' to keys.p12.\n"
     assert chains() == {"rsa": der("reply", "middle.pem", "ca.pem")}
+
+
+def test_the_remedy_for_a_broken_chain_keeps_the_label(importer):
+    shell(REPLY_WITHOUT_INTERMEDIATE)
+    importer.imports("rsa.key")
+    importer.imports("rsa.key --label 'my web'")
+    command = advice(importer.imports("reply --label 'my web'"))[0].replace("FILE", "reply")
+
+    shell("cat middle.pem >>reply")
+    assert importer.run(command).stdout == "Wrote 3 certificates of 'my web' to keys.p12.\n"
 
 
 @pytest.mark.parametrize(
