@@ -323,7 +323,8 @@ def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -
         raise HsmError(
             ReturnCode.KEY_UNEXTRACTABLE,
             f"{obj} stays in the HSM: clear key extraction is off. "
-            "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on.",
+            "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on. "
+            "Then the owner can read the key, unless it has quorum values or its WRAP_WITH_TRUSTED is true.",
         )
 
     require_owner(obj, user)
