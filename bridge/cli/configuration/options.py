@@ -52,7 +52,7 @@ _FILES = {
 
 SWITCHES = {
     "clear-key-extraction-in-software": "Whether getEncoded() and similar calls give owners their keys in clear, if "
-    "EXTRACTABLE is true and WRAP_WITH_TRUSTED false; disabled by default.",
+    "EXTRACTABLE is true, WRAP_WITH_TRUSTED is false and there are no quorum values; disabled by default.",
     "ecdh-without-kdf": 'Whether KeyAgreement "ECDH" gives the shared secret itself, and exists in FIPS mode, and C '
     "programs derive with CKD_NULL; disabled by default.",
     "ecdsa-with-weak-hash-function": "Whether FIPS mode signs with a hash weaker than the key; disabled by default.",

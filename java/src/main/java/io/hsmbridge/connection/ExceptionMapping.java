@@ -114,8 +114,8 @@ public final class ExceptionMapping {
         Work.NONE,
         new InvalidKeySpecException(
             "The HSM does not return this key in clear. It does so only while clear extraction is on (`hsmbridge"
-                + " configure --enable-clear-key-extraction-in-software`, or that option of configure-jce), and for keys"
-                + " with EXTRACTABLE true and WRAP_WITH_TRUSTED false."));
+                + " configure --enable-clear-key-extraction-in-software`, or that option of configure-jce), and only"
+                + " to the owner of a key with EXTRACTABLE true, WRAP_WITH_TRUSTED false and no quorum values."));
   }
 
   /** Maps a refusal to return the raw secret of a key agreement. */
