@@ -18,7 +18,6 @@ import java.lang.ref.Reference;
 import java.security.Provider;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -46,13 +45,14 @@ public final class Connection {
 
   private JvmFindings jvmFindings;
   private boolean hasLimits;
-  private volatile String systemUser;
-  private ExplicitLogin explicitLogin;
+
+  /** Whether the host or a fixture logs in, so that the system credentials do not apply. */
   private volatile boolean ownLogin;
+
   private volatile boolean isForOwnProvider;
 
-  /** The user whom a test's fixture has logged in, until the program logs in or out; else null. */
-  private volatile String provisionalUser;
+  /** Null while nobody is logged in. */
+  private volatile Login login;
 
   /** The constructor of the provider, whose class is in a package above this one. */
   @FunctionalInterface
@@ -60,9 +60,6 @@ public final class Connection {
     /** Returns a new provider for the default HSM. */
     Provider create() throws IOException, ProviderInitializationException, LoginException;
   }
-
-  /** A call of {@code login}, with the program's line that has made it. */
-  private record ExplicitLogin(String user, String line) {}
 
   private Connection(Locator.Result found, ClusterConfig cluster) {
     this.cluster = cluster;
@@ -212,8 +209,7 @@ public final class Connection {
     Connection opened = deferred.open();
     jvmFindings = opened.jvmFindings;
     hasLimits = opened.hasLimits;
-    systemUser = opened.systemUser;
-    provisionalUser = opened.provisionalUser;
+    login = opened.login;
     session = opened.session;
     Connections.add(this);
   }
@@ -232,10 +228,15 @@ public final class Connection {
   }
 
   private synchronized boolean loginAsSameUser(Connection other) throws LoginException {
-    if (systemUser == null && explicitLogin == null) {
+    if (login == null) {
       loginWithSystemCredentials(Credentials.ofSystem());
     }
-    return Objects.equals(systemUser, other.systemUser);
+    return systemUser().equals(other.systemUser());
+  }
+
+  /** Returns the user whom the system credentials have logged in. */
+  private Optional<String> systemUser() {
+    return Optional.ofNullable(login).filter(Login::isBySystem).map(Login::user);
   }
 
   /** Logs in with the system credentials, if any. Closes the session if the login fails. */
@@ -355,10 +356,9 @@ public final class Connection {
 
     try (Credentials credentials = found.get()) {
       credentials.passTo(engine()::login);
-      systemUser = credentials.user();
-      provisionalUser = credentials.isProvisional() ? systemUser : null;
+      login = Login.bySystem(credentials);
       engine().readLoginFrom(Connection::passSystemCredentials);
-      join(systemUser);
+      join(credentials.user());
       credentials.finding().ifPresent(finding -> recordFinding(finding, ""));
     } catch (HsmException e) {
       boolean isWrong = e.code() == ReturnCodes.PIN_INCORRECT;
@@ -393,7 +393,9 @@ public final class Connection {
     } catch (HsmException e) {
       throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
     }
-    if (systemUser != null && provisionalUser == null) {
+
+    Login current = login;
+    if (current != null && current.isBySystem() && !current.isProvisional()) {
       throw Refusal.noted(
           "login-beside-credentials",
           method,
@@ -407,9 +409,9 @@ public final class Connection {
     String line = CallSite.current().line();
     boolean isRestart = Environments.current().isRestart("login " + line);
     try {
-      if (provisionalUser != null) {
+      if (login != null && login.isProvisional()) {
         replaceProvisionalLogin(credentials, line);
-      } else if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {
+      } else if (isRestart && Login.explicit(credentials, line).equals(login)) {
         verify(credentials);
       } else {
         loginOnce(credentials, line);
@@ -421,14 +423,14 @@ public final class Connection {
     }
   }
 
-  /** Lets the program's own login replace the one of {@link #loggedIn}. */
+  /** Lets the program's own login replace the present one, which hsmbridge has made. */
   public synchronized void makeLoginProvisional() {
-    provisionalUser = explicitLogin.user();
+    login = login.asProvisional();
   }
 
   /** The same user keeps the session keys. After a refusal, nobody is logged in. */
   private void replaceProvisionalLogin(Credentials credentials, String line) throws LoginException {
-    if (!provisionalUser.equalsIgnoreCase(credentials.user())) {
+    if (!login.user().equalsIgnoreCase(credentials.user())) {
       logout();
       loginOnce(credentials, line);
       return;
@@ -440,15 +442,13 @@ public final class Connection {
       logout();
       throw e;
     }
-    provisionalUser = null;
-    systemUser = null;
-    explicitLogin = new ExplicitLogin(credentials.user(), line);
+    login = Login.explicit(credentials, line);
   }
 
   private void loginOnce(Credentials credentials, String line) throws LoginException {
     try {
       credentials.passTo(engine()::login);
-      explicitLogin = new ExplicitLogin(credentials.user(), line);
+      login = Login.explicit(credentials, line);
       join(credentials.user());
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
@@ -490,8 +490,6 @@ public final class Connection {
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
     }
-    provisionalUser = null;
-    systemUser = null;
-    explicitLogin = null;
+    login = null;
   }
 }
