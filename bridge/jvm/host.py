@@ -119,7 +119,8 @@ def start(
     ensure_jvm(jvm_options, [str(entry) for entry in classpath])
     _end_loan_without_provider()  # one may have begun with the JVM
     prepare_jvm(classpath)
-    provider = register(hsms, {}, first=False, system_login=user is None, home=named_home)
+    hosted = register(hsms, {}, first=False, system_login=user is None, home=named_home)
+    provider = hosted.provider()
     if user is not None:
         try:
             _login(provider, user, password or "")
@@ -127,7 +128,7 @@ def start(
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
     if is_provisional:
-        _make_login_provisional()
+        hosted.makeLoginProvisional()
 
     _running[:] = [Served(folder.resolve(), user, clusters, hsms.close, is_named=named_home is not None)]
     return provider
@@ -321,7 +322,7 @@ def register(
     """Register the provider in the running JVM, for this process's HSMs or for a daemon.
 
     ``rules`` apply to all sessions. The configuration file of ``home`` can switch the availability check off.
-    ``HostedProvider.register`` describes the flags.
+    ``HostedProvider.register`` describes the flags; its result is returned.
 
     Raises:
         HsmError: the HSM's own code if it refuses the session or the login;
@@ -356,14 +357,6 @@ def _login(provider: Any, user: str, password: str) -> None:
         provider.login(None, jpype.JProxy(callbacks, dict={"handle": handle}))
     except jpype.JException as error:
         raise _hsm_error(error) from None
-
-
-def _make_login_provisional() -> None:
-    """Let the program's own login replace that of the provider which :func:`register` has just returned."""
-    connections = jpype.JClass("io.hsmbridge.connection.Connection")
-    connection = connections.lendToNextProvider(None)
-    connection.makeLoginProvisional()
-    connections.lendToNextProvider(connection)
 
 
 def _pickle_exception(error: jpype.JException) -> tuple[object, ...]:

@@ -49,17 +49,8 @@ public final class Connection {
   /** Whether the host or a fixture logs in, so that the system credentials do not apply. */
   private volatile boolean ownLogin;
 
-  private volatile boolean isForOwnProvider;
-
   /** Null while nobody is logged in. */
   private volatile Login login;
-
-  /** The constructor of the provider, whose class is in a package above this one. */
-  @FunctionalInterface
-  public interface ProviderConstructor {
-    /** Returns a new provider for the default HSM. */
-    Provider create() throws IOException, ProviderInitializationException, LoginException;
-  }
 
   private Connection(Locator.Result found, ClusterConfig cluster) {
     this.cluster = cluster;
@@ -114,26 +105,6 @@ public final class Connection {
   }
 
   /**
-   * Creates a provider that has this connection and its login. It is hsmbridge's own, so the report
-   * does not count it among the program's.
-   */
-  public Provider createOwnProvider(ProviderConstructor constructor)
-      throws IOException, ProviderInitializationException, LoginException {
-    isForOwnProvider = true;
-    try {
-      lendToNextProvider(this);
-      return constructor.create();
-    } finally {
-      isForOwnProvider = false;
-    }
-  }
-
-  /** Returns whether {@link #createOwnProvider} is running. */
-  public boolean isForOwnProvider() {
-    return isForOwnProvider;
-  }
-
-  /**
    * Lends the connection of a registered provider to the next new provider, so that both share one
    * login. Returns the one that was lent before; both may be null.
    */
@@ -152,7 +123,7 @@ public final class Connection {
     Environments.choose().beforeNewProvider();
 
     Connection lent = LENT.getAndSet(null);
-    if (lent != null && (lent.ownLogin || lent.isForOwnProvider)) {
+    if (lent != null && lent.ownLogin) {
       return lent;
     }
 

@@ -20,16 +20,13 @@ public final class DefaultProviders {
 
   private DefaultProviders() {}
 
-  /**
-   * Notes a new provider. Tests that share a JVM may each create one, and hsmbridge creates one for
-   * each new HSM.
-   */
-  public static void created(Connection connection, boolean isRestart) {
-    if (connection.isForOwnProvider()) {
-      CREATED.set(NEVER);
-      return;
-    }
+  /** Forgets the program's provider, because hsmbridge has created its own for a new HSM. */
+  static void countAnew() {
+    CREATED.set(NEVER);
+  }
 
+  /** Notes a new provider of the program. Tests that share a JVM may each create one. */
+  public static void created(Connection connection, boolean isRestart) {
     Environment environment = Environments.current();
     boolean isOfOneProgram = CallSite.current().isOutsideTests() || environment.judgesEachTest();
     long now = environment.testNumber();

@@ -21,7 +21,7 @@ public interface Environment {
     LOST_CONNECTION
   }
 
-  /** Runs before the program's new provider looks for its HSM and its login. */
+  /** Runs before the program or hsmbridge creates a provider. */
   void beforeNewProvider();
 
   /** Opens a session with the HSM of a new provider; otherwise as {@link Locator#find}. */

@@ -4,16 +4,25 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.JvmFindings;
+import io.hsmbridge.connection.ProviderFactory;
 import io.hsmbridge.connection.ReplaceableProvider;
 import java.io.IOException;
 import java.security.Provider;
 import java.security.Security;
 import javax.security.auth.login.LoginException;
 
-/** Registers the provider for the process that hosts this JVM. */
+/** The registered provider of the process that hosts this JVM. */
 public final class HostedProvider {
 
-  private HostedProvider() {}
+  private final Provider provider;
+
+  /** Null if the JDK has created the provider. */
+  private final Connection connection;
+
+  private HostedProvider(Provider provider, Connection connection) {
+    this.provider = provider;
+    this.connection = connection;
+  }
 
   /**
    * Creates and registers a provider, unless {@code java.security} names one already. The program's
@@ -25,7 +34,7 @@ public final class HostedProvider {
    * @param replaceable whether the program's own provider replaces it, so that {@code
    *     Security.addProvider} succeeds
    */
-  public static Provider register(boolean first, boolean systemLogin, boolean replaceable)
+  public static HostedProvider register(boolean first, boolean systemLogin, boolean replaceable)
       throws IOException, ProviderInitializationException, LoginException {
     JvmFindings.generatesForKeytool = first;
     Provider present = Security.getProvider(CloudHsmProvider.PROVIDER_NAME);
@@ -34,7 +43,7 @@ public final class HostedProvider {
         Security.removeProvider(present.getName());
         Security.insertProviderAt(present, 1);
       }
-      return present;
+      return new HostedProvider(present, null);
     }
 
     Connection connection = Connection.open();
@@ -44,7 +53,7 @@ public final class HostedProvider {
       connection.useOwnLogin();
     }
 
-    Provider provider = connection.createOwnProvider(CloudHsmProvider::new);
+    Provider provider = ProviderFactory.create(connection);
     int position = first ? Security.insertProviderAt(provider, 1) : Security.addProvider(provider);
     if (position < 0) {
       throw new ProviderInitializationException(
@@ -56,6 +65,17 @@ public final class HostedProvider {
     if (replaceable) {
       ReplaceableProvider.offer(provider);
     }
+    return new HostedProvider(provider, connection);
+  }
+
+  public Provider provider() {
     return provider;
+  }
+
+  /** Lets the program's own login replace the one that the host has made with this provider. */
+  public void makeLoginProvisional() {
+    if (connection != null) {
+      connection.makeLoginProvisional();
+    }
   }
 }

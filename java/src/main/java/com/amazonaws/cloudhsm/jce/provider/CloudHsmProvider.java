@@ -8,6 +8,7 @@ import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.Environments;
 import io.hsmbridge.connection.Failures;
 import io.hsmbridge.connection.LoginCallbacks;
+import io.hsmbridge.connection.ProviderFactory;
 import io.hsmbridge.connection.ReplaceableProvider;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.finding.Outbox;
@@ -55,11 +56,12 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
 
   static {
     KeyObjects.use(KeyClasses::create);
+    ProviderFactory.use(CloudHsmProvider::new);
   }
 
   private final transient Connection connection;
 
-  /** Null unless the program has created this provider. */
+  /** Null if the JDK has created this provider. */
   private transient Runnable whenAskedForName;
 
   private transient volatile CallbackHandler callbackHandler;
@@ -120,13 +122,22 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     noteCreation();
   }
 
+  /** Creates one of hsmbridge's own providers, which is no step of the program's start. */
+  private CloudHsmProvider(Connection connection) {
+    super(PROVIDER_NAME, VERSION, INFO);
+    this.connection = connection;
+    Services.of(this, connection).forEach(this::putService);
+    connection.observer().connected();
+    whenAskedForName = Environments.current().prepareRegistration(PROVIDER_NAME, false);
+  }
+
   /** Tells the report and the environment, and returns whether the program is starting again. */
   private boolean noteCreation() {
     connection.observer().connected();
 
     Environment environment = Environments.current();
     String name = super.getName();
-    boolean isRestart = !connection.isForOwnProvider() && environment.isRestart("provider " + name);
+    boolean isRestart = environment.isRestart("provider " + name);
     whenAskedForName = environment.prepareRegistration(name, isRestart);
     return isRestart;
   }
