@@ -16,6 +16,7 @@ import io.hsmbridge.key.SoftwareKeys;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidKeyException;
 import java.security.Key;
+import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
@@ -28,7 +29,10 @@ import java.util.Set;
 import java.util.function.Function;
 import javax.crypto.SecretKey;
 
-/** Adds keys to a keystore: labels keys of the HSM with their alias, and imports software keys. */
+/**
+ * Changes a keystore's entries. It labels keys of the HSM with their alias, and imports software
+ * keys.
+ */
 final class KeyStoreEntrySetter {
 
   private final Connection connection;
@@ -58,7 +62,7 @@ final class KeyStoreEntrySetter {
           "an empty alias",
           new KeyStoreException("A key needs an alias, which becomes its label in the HSM."));
     }
-    reportEcInTool(key, KeyStoreEntrySetter::toKeyStoreException);
+    reportEcInTool(connection, key, KeyStoreEntrySetter::toKeyStoreException);
 
     try {
       if (!(key instanceof HsmKey own)) {
@@ -93,7 +97,63 @@ final class KeyStoreEntrySetter {
     }
   }
 
-  <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
+  void setEntry(String alias, KeyStore.Entry entry) throws KeyStoreException {
+    if (entry instanceof KeyStore.PrivateKeyEntry pair) {
+      set(alias, pair.getPrivateKey(), pair.getCertificateChain());
+    } else if (entry instanceof KeyStore.SecretKeyEntry secret) {
+      set(alias, secret.getSecretKey(), null);
+    } else if (entry instanceof KeyStore.TrustedCertificateEntry trusted) {
+      setCertificate(alias, trusted.getTrustedCertificate());
+    } else {
+      throw Refusal.ofAnyProvider(
+          new KeyStoreException(
+              "A CloudHSM keystore has no entries of " + Quoting.type(entry) + "."));
+    }
+  }
+
+  void setCertificate(String alias, Certificate certificate) throws KeyStoreException {
+    requireFree(alias);
+    certificates.put(alias, false, List.of(certificate));
+  }
+
+  /** Removes certificates, and refuses to remove a key. */
+  void delete(String alias) throws KeyStoreException {
+    // A public key stays without a refusal: nobody has seen AWS refuse that.
+    List<KeyStoreEntry> found = findOrFail(alias);
+    List<Certificate> inFile = certificates.chain(alias);
+    boolean certificateOfNoKey =
+        !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
+
+    if (!found.isEmpty() && !certificateOfNoKey) {
+      KeyStoreEntry key = found.get(0);
+      // A command does not see the session keys of a program.
+      String command =
+          key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
+      throw Refusal.of(
+          "refused-entry",
+          "deleteEntry",
+          Work.NONE,
+          new KeyStoreException(
+              "The keystore never destroys HSM keys. Remove \""
+                  + Quoting.printable(alias)
+                  + "\" with "
+                  + command
+                  + "Destroyable.destroy() of the key object."));
+    }
+
+    certificates.put(alias, false, List.of());
+  }
+
+  private List<KeyStoreEntry> findOrFail(String alias) {
+    try {
+      return keys.find(alias);
+    } catch (HsmException e) {
+      throw ExceptionMapping.unchecked(e);
+    }
+  }
+
+  static <E extends Exception> void reportEcInTool(
+      Connection connection, Key key, Function<HsmException, E> exception) throws E {
     if (!JvmFindings.TOOL.isEmpty() && key instanceof ECPrivateKey) {
       connection.recordFinding("keytool-ec", JvmFindings.TOOL, exception);
     }
@@ -124,7 +184,7 @@ final class KeyStoreEntrySetter {
   }
 
   /** Refuses an alias in use; that of a public key only in the strict mode. */
-  void requireFree(String alias) throws KeyStoreException {
+  private void requireFree(String alias) throws KeyStoreException {
     boolean isOfPublicKey;
     try {
       if (!keys.find(alias).isEmpty()) {
