@@ -7,17 +7,13 @@ import com.amazonaws.cloudhsm.jce.provider.spec.OAEPUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec;
 import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.Values;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
-import io.hsmbridge.key.KeyObjects;
-import io.hsmbridge.key.SoftwareKeys;
 import io.hsmbridge.software.Software;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -26,23 +22,22 @@ import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.NoSuchAlgorithmException;
-import java.security.PrivateKey;
 import java.security.ProviderException;
-import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.InvalidParameterSpecException;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.NoSuchPaddingException;
-import javax.crypto.SecretKey;
 import javax.crypto.spec.IvParameterSpec;
 
-/** The common part of all ciphers: modes, parameters and keys, wrapping and unwrapping. */
+/**
+ * The common part of all ciphers: what {@code init} has set, which is the mode, the key and the
+ * parameters. {@link DataCipher} encrypts data with them, and {@link KeyWrapper} keys.
+ */
 abstract class HsmCipher extends DataCipher {
 
   final Transformation transformation;
@@ -111,7 +106,7 @@ abstract class HsmCipher extends DataCipher {
   }
 
   final boolean isEncrypting() {
-    return mode == Cipher.ENCRYPT_MODE || mode == Cipher.WRAP_MODE;
+    return Transformation.isEncrypting(mode);
   }
 
   /** Returns the modulus of an RSA key, from the HSM if the caller's key object lacks it. */
@@ -219,7 +214,7 @@ abstract class HsmCipher extends DataCipher {
     mode = opmode;
     callersKey = newKey;
     transformation.requireMode(opmode, work());
-    requireKind(newKey);
+    CipherKeys.requireKind(transformation, opmode, newKey, work());
 
     AlgorithmParameterSpec own = spec;
     KeyAttributesMap attributes = null;
@@ -239,7 +234,7 @@ abstract class HsmCipher extends DataCipher {
     try {
       unwrapTemplate = AttributeTemplates.of(attributes);
     } catch (InvalidAlgorithmParameterException e) {
-      throw Refusal.during(unwrapRequest(), e);
+      throw Refusal.during(KeyWrapper.unwrapRequest(work()), e);
     }
     start(own);
     key = new KeyInUse(connection, newKey, Map.of());
@@ -258,11 +253,6 @@ abstract class HsmCipher extends DataCipher {
     return new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
   }
 
-  /** Returns the work of an unwrapping whose attributes are refused before it has its data. */
-  private Work unwrapRequest() {
-    return Work.request("unwrap", work().key());
-  }
-
   private static boolean isKnownToAws(AlgorithmParameterSpec spec) {
     return spec instanceof GCMUnwrapKeySpec
         || spec instanceof IvUnwrapKeySpec
@@ -277,73 +267,15 @@ abstract class HsmCipher extends DataCipher {
     }
   }
 
-  private void requireKind(Key candidate) throws InvalidKeyException {
-    Class<? extends Key> half = isEncrypting() ? PublicKey.class : PrivateKey.class;
-    Class<? extends Key> kind =
-        transformation.keyAlgorithm().equals("RSA") ? half : SecretKey.class;
-
-    if (!kind.isInstance(candidate) || !transformation.hasKeysFor(candidate.getAlgorithm())) {
-
-      String wantedHalf = isEncrypting() ? "a public " : "a private ";
-      String wanted = kind == SecretKey.class ? "a secret " : wantedHalf;
-      String message =
-          transformation.name()
-              + " needs "
-              + wanted
-              + transformation.keyAlgorithm()
-              + " key to "
-              + Transformation.verb(mode)
-              + ", not "
-              + SoftwareKeys.describe(candidate)
-              + ".";
-      if (kind == half && candidate instanceof RSAKey) {
-        throw Refusal.of(
-            "unsupported-algorithm",
-            transformation.name() + " with the other key of the pair",
-            work(),
-            new InvalidKeyException(message));
-      }
-      if (candidate != null && "Rijndael".equalsIgnoreCase(candidate.getAlgorithm())) {
-        throw Refusal.ofThisProvider("a key for Rijndael", new InvalidKeyException(message));
-      }
-      throw Refusal.ofAnyProvider(new InvalidKeyException(message));
-    }
-  }
-
   @Override
   protected final byte[] engineWrap(Key payload)
       throws IllegalBlockSizeException, InvalidKeyException {
     try {
-      return wrap(payload);
+      uses.finishes();
+      return stripIv(wrapper().wrap(payload));
     } catch (Exception e) {
       failures.record("wrap", e);
       throw e;
-    }
-  }
-
-  private byte[] wrap(Key payload) throws IllegalBlockSizeException, InvalidKeyException {
-    uses.finishes();
-    if (!(payload instanceof HsmKey wrapped)) {
-      throw Refusal.of(
-          "software-key-in-init",
-          "wrap",
-          new Work("wrap", key.use(handle -> handle)),
-          new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation."));
-    }
-    if (!wrapped.belongsTo(connection)) {
-      throw Refusal.ofThisProvider(
-          "a key of another provider instance",
-          new InvalidKeyException(
-              "The " + payload + " was made through another provider instance; use that one."));
-    }
-
-    try {
-      return stripIv(
-          key.finish(
-              handle ->
-                  connection.engine().wrap(handle, mechanism(), parameter(), wrapped.handle())));
-    } catch (HsmException e) {
-      throw ExceptionMapping.wrap(e);
     }
   }
 
@@ -351,59 +283,16 @@ abstract class HsmCipher extends DataCipher {
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
     try {
-      return unwrap(wrapped, algorithm, kind);
+      uses.finishes();
+      return wrapper().unwrap(wrapped, algorithm, kind, unwrapTemplate, work());
     } catch (Exception e) {
       failures.record("unwrap", Refusal.during(work().with(wrapped), e));
       throw e;
     }
   }
 
-  private Key unwrap(byte[] wrapped, String algorithm, int kind)
-      throws InvalidKeyException, NoSuchAlgorithmException {
-    uses.finishes();
-    if (kind == Cipher.PUBLIC_KEY) {
-      throw Refusal.of(
-          "unsupported-algorithm",
-          transformation.name() + " to unwrap a public key",
-          work(),
-          new InvalidKeyException(
-              "The HSM unwraps secret and private keys. A public key needs no wrapping: import it with a KeyFactory."));
-    }
-    Map<String, Object> template = templateFor(algorithm, kind);
-    if (wrapped == null) {
-      throw Refusal.ofAnyProvider(new InvalidKeyException("The wrapped key is null."));
-    }
-
-    try {
-      long handle =
-          key.finish(
-              wrapping ->
-                  connection
-                      .engine()
-                      .unwrap(wrapping, mechanism(), parameter(), wrapped, template));
-      connection.observer().succeeded(unwrapRequest());
-
-      // A secret key gets the name that the caller asked for.
-      return kind == Cipher.SECRET_KEY
-          ? KeyObjects.ofSecret(
-              connection, handle, SecretAlgorithm.ofName(algorithm).orElseThrow().standardName)
-          : KeyObjects.of(connection, handle);
-    } catch (HsmException e) {
-      throw ExceptionMapping.invalidKey(e);
-    }
-  }
-
-  private Map<String, Object> templateFor(String algorithm, int kind)
-      throws InvalidKeyException, NoSuchAlgorithmException {
-    try {
-      return AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
-    } catch (NoSuchAlgorithmException e) {
-      // BouncyCastle tries to unwrap with RSA first, and decrypts the key if that fails.
-      if (transformation.name().startsWith("RSA/")) {
-        throw Refusal.ofThisProvider("unwrapping a key for " + algorithm, e);
-      }
-      throw e;
-    }
+  private KeyWrapper wrapper() {
+    return new KeyWrapper(connection, transformation, key, mechanism(), parameter());
   }
 
   @Override
@@ -457,35 +346,10 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final int engineGetKeySize(Key other) throws InvalidKeyException {
     try {
-      return keySize(other);
+      return CipherKeys.size(connection, other);
     } catch (Exception e) {
       failures.recordInit("init", e, other);
       throw e;
-    }
-  }
-
-  private int keySize(Key other) throws InvalidKeyException {
-    if (other instanceof RSAKey rsa) {
-      return rsa.getModulus().bitLength();
-    }
-    if (other instanceof HsmKey secret && secret.belongsTo(connection)) {
-      return secretBits(secret);
-    }
-    byte[] encoded = other == null ? null : other.getEncoded();
-    if (encoded == null) {
-      throw Refusal.ofAnyProvider(
-          new InvalidKeyException("The size of this key is unknown: it has no encoding."));
-    }
-    Arrays.fill(encoded, (byte) 0);
-    return encoded.length * Byte.SIZE;
-  }
-
-  private int secretBits(HsmKey secret) throws InvalidKeyException {
-    try {
-      Map<String, Object> attributes = connection.engine().attributes(secret.handle());
-      return Math.toIntExact(Values.number(attributes, Attributes.VALUE_LEN) * Byte.SIZE);
-    } catch (HsmException e) {
-      throw ExceptionMapping.invalidKey(e);
     }
   }
 

@@ -62,6 +62,10 @@ record Transformation(String name, String keyAlgorithm, long mechanism, Set<Inte
     }
   }
 
+  static boolean isEncrypting(int mode) {
+    return mode == Cipher.ENCRYPT_MODE || mode == Cipher.WRAP_MODE;
+  }
+
   static String verb(int mode) {
     return switch (mode) {
       case Cipher.ENCRYPT_MODE -> "encrypt";
