@@ -1,4 +1,4 @@
-"""The provider cannot create an exception without saying what it means for the report."""
+"""The provider cannot create an exception without saying what it means for the report, nor let one pass unseen."""
 
 import os
 import re
@@ -27,23 +27,68 @@ SAMPLE = """class Sample {
   Exception converted = new Exception("no", decided);
 }"""
 
+NOTHING_TO_RECORD = {
+    "HsmCipher.engineGetBlockSize",
+    "HsmCipher.engineSetMode",  # it answers JCA's search for a service, which getService has recorded
+    "HsmKeyStoreSpi.engineGetCertificateAlias",
+    "HsmMac.engineGetMacLength",
+    "HsmMac.engineReset",
+    "HsmSecureRandom.engineSetSeed",
+    "HsmSignature.engineGetParameters",
+    "SoftwareParameters.engineToString",
+}
+"""The entry methods that cannot fail."""
 
-def undecided(classes: Path, *sources: Path) -> list[str]:
-    command = [find_jdk() / "bin/java", *QUICK_START, "-cp", f"{jar_path()}{os.pathsep}{classes}", "Undecided"]
+ENTRY_SAMPLE = """abstract class Sample extends java.security.SignatureSpi {
+  io.hsmbridge.connection.Failures failures;
+  java.security.KeyPairGeneratorSpi ofJdk;
+
+  protected byte[] engineSign() { throw failures.record("sign", new IllegalStateException()); }
+  protected boolean engineVerify(byte[] signature) { return engineSign() == signature; }
+  protected void engineUpdate(byte one) { failures.joinSearch(); }
+  protected void engineInitSign(java.security.PrivateKey key) { ofJdk.generateKeyPair(); }
+  protected void engineInitVerify(java.security.PublicKey key) { /* failures.record */ }
+  void engineHelper() {}
+
+  abstract static class Pairs extends java.security.KeyPairGenerator {
+    Pairs() { super("RSA"); }
+    public java.security.KeyPair generateKeyPair() { return null; }
+  }
+}"""
+
+
+def found_by(check: str, classes: Path, *sources: Path) -> list[str]:
+    command = [find_jdk() / "bin/java", *QUICK_START, "-cp", f"{jar_path()}{os.pathsep}{classes}", check]
     ran = subprocess.run([*command, *sources], capture_output=True, text=True, check=True)
     assert "error" not in ran.stderr
     return ran.stdout.splitlines()
 
 
 def test_each_exception_has_a_decision_or_a_cause(classes):
-    assert undecided(classes, *SOURCES) == [], "pass it to a method of Refusal"
+    assert found_by("Undecided", classes, *SOURCES) == [], "pass it to a method of Refusal"
 
 
 def test_the_check_finds_each_other_way(classes, tmp_path):
     sample = tmp_path / "Sample.java"
     sample.write_text(SAMPLE)
 
-    assert undecided(classes, sample) == [f"{sample}:{line}" for line in range(2, 7)]
+    assert found_by("Undecided", classes, sample) == [f"{sample}:{line}" for line in range(2, 7)]
+
+
+def test_each_entry_method_records_its_failures(classes):
+    assert set(found_by("Unrecorded", classes, *SOURCES)) == NOTHING_TO_RECORD, "call failures.record in a catch block"
+
+
+def test_the_check_finds_each_entry_method_that_records_nothing(classes, tmp_path):
+    sample = tmp_path / "Sample.java"
+    sample.write_text(ENTRY_SAMPLE)
+
+    assert found_by("Unrecorded", classes, sample) == [
+        "Sample.engineUpdate",
+        "Sample.engineInitSign",
+        "Sample.engineInitVerify",
+        "Pairs.generateKeyPair",
+    ]
 
 
 @pytest.mark.parametrize(

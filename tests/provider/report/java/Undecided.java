@@ -1,30 +1,15 @@
 import com.sun.source.tree.*;
 import com.sun.source.util.*;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import javax.lang.model.element.Element;
 import javax.lang.model.element.ExecutableElement;
 import javax.lang.model.type.TypeKind;
 import javax.lang.model.type.TypeMirror;
-import javax.tools.ToolProvider;
 
 /** Prints each place in the given sources that creates an exception with neither a decision nor a cause. */
-public final class Undecided extends TreePathScanner<Void, Void> {
-  private final JavacTask task;
-  private final Trees trees;
-
-  private Undecided(JavacTask task) {
-    this.task = task;
-    this.trees = Trees.instance(task);
-  }
+public final class Undecided extends SourceCheck {
 
   public static void main(String[] sources) throws Exception {
-    var compiler = ToolProvider.getSystemJavaCompiler();
-    var files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8);
-    var task = (JavacTask) compiler.getTask(null, files, null, List.of("-proc:none"), null, files.getJavaFileObjects(sources));
-    var units = task.parse();
-    task.analyze();
-    units.forEach(unit -> new Undecided(task).scan(unit, null));
+    new Undecided().check(sources);
   }
 
   @Override

@@ -13,7 +13,8 @@ import java.util.WeakHashMap;
 
 /**
  * Records the exceptions that leave one JCA object, each with its {@link Refusal}. The object's
- * methods call this from a {@code catch}, which costs a successful call nothing.
+ * methods call this from a {@code catch}, which costs a successful call nothing. {@code
+ * test_decisions.py} fails for an entry method that does not.
  */
 public final class Failures {
 

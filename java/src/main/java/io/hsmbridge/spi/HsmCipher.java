@@ -312,8 +312,13 @@ abstract class HsmCipher extends DataCipher {
 
   @Override
   protected final byte[] engineGetIV() {
-    onReadIv();
-    return iv == null ? null : iv.clone();
+    try {
+      onReadIv();
+      return iv == null ? null : iv.clone();
+    } catch (Exception e) {
+      failures.record("getIV", e);
+      throw e;
+    }
   }
 
   @Override

@@ -30,7 +30,7 @@ import java.util.zip.CRC32;
 class HsmSignature extends SignatureSpi {
 
   final Connection connection;
-  private final Failures failures;
+  final Failures failures;
 
   final Uses uses;
 

@@ -141,8 +141,10 @@ final class PssSignature extends HsmSignature {
               PSSParameterSpec.TRAILER_FIELD_BC));
       return parameters;
     } catch (GeneralSecurityException e) {
-      throw new ProviderException(
-          "No provider of this JVM encodes the parameters of RSASSA-PSS.", e);
+      throw failures.record(
+          "getParameters",
+          new ProviderException(
+              "No provider of this JVM encodes the parameters of RSASSA-PSS.", e));
     }
   }
 
