@@ -92,7 +92,7 @@ def test_the_check_finds_each_entry_method_that_records_nothing(classes, tmp_pat
 
 
 @pytest.mark.parametrize(
-    ("method", "effect"), [(r"Refusal\.of", Effect.REFUSE), (r"\b(?:noted|Notice\.note)", Effect.TELL)]
+    ("method", "effect"), [(r"Refusal\.attach", Effect.REFUSE), (r"\b(?:noted|Notice\.note)", Effect.TELL)]
 )
 def test_each_decision_names_a_finding_with_its_effect(method, effect):
     text = "".join(file.read_text(encoding="utf-8") for file in SOURCES)

@@ -108,7 +108,7 @@ public final class ExceptionMapping {
 
   /** Returns the exception for {@code getKeySpec} of a key that stays in the HSM. */
   public static InvalidKeySpecException notExtractable() {
-    return Refusal.of(
+    return Refusal.attach(
         "key-not-extractable",
         "getKeySpec",
         Work.NONE,

@@ -99,7 +99,7 @@ public final class LoginCallbacks {
 
   private static Credentials of(AuthenticationStrategy strategy) throws LoginException {
     if (strategy.getUserType() != UserType.CRYPTO_USER) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "not-permitted",
           "UserType.ADMIN",
           Work.LOGIN,

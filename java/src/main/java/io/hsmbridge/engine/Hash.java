@@ -70,7 +70,7 @@ public enum Hash {
         return hash;
       }
     }
-    throw Refusal.of(
+    throw Refusal.attach(
         "unsupported-algorithm",
         String.valueOf(name),
         new InvalidAlgorithmParameterException(

@@ -11,9 +11,9 @@ import java.util.WeakHashMap;
  * What an exception of the provider means for the report. It is recorded when the exception leaves
  * the provider.
  *
- * <p>Each new exception goes through one of these methods, which return it unchanged, or has a
- * cause, whose decision it passes on. {@code test_decisions.py} fails for any other. A caller that
- * knows more may decide again.
+ * <p>Each new exception goes through one of these methods, which note a decision for it and return
+ * it unchanged, or has a cause, whose decision it passes on. {@code test_decisions.py} fails for
+ * any other. A caller that knows more may decide again.
  *
  * @param finding a row of docs/reference/findings.md
  * @param detail such as the name of an algorithm; never a label or a secret
@@ -29,7 +29,8 @@ public record Refusal(String finding, String detail, Work work, boolean isNote) 
    * Says that a rule of CloudHSM refuses the call. It counts unless the program does the work in
    * another way.
    */
-  public static <E extends Exception> E of(String finding, String detail, Work work, E exception) {
+  public static <E extends Exception> E attach(
+      String finding, String detail, Work work, E exception) {
     DECIDED.put(exception, new Refusal(finding, detail, work, false));
     return exception;
   }
@@ -38,8 +39,8 @@ public record Refusal(String finding, String detail, Work work, boolean isNote) 
    * Says the same in code that serves several kinds of work. Its caller must add the work with
    * {@link #during}, or decide again.
    */
-  public static <E extends Exception> E of(String finding, String detail, E exception) {
-    return of(finding, detail, Work.NONE, exception);
+  public static <E extends Exception> E attach(String finding, String detail, E exception) {
+    return attach(finding, detail, Work.NONE, exception);
   }
 
   /** Says which work an exception has stopped, if it or a cause is a refusal. */

@@ -131,7 +131,8 @@ public final class SoftwareKeys {
     if (type == null) {
       String message = "The HSM cannot hold a key for " + name + ".";
       if (key != null) {
-        throw Refusal.of("unsupported-key", name, importOf(key), new InvalidKeyException(message));
+        throw Refusal.attach(
+            "unsupported-key", name, importOf(key), new InvalidKeyException(message));
       }
       throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }

@@ -42,7 +42,7 @@ final class AesWrapCipher extends HsmCipher {
           new InvalidAlgorithmParameterException(transformation.name() + " has no parameters."));
     } else if (!Arrays.equals(given.getIV(), DEFAULT_IV)) {
 
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           transformation.name() + " with another IV",
           work(),

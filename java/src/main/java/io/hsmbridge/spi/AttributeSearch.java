@@ -52,7 +52,7 @@ public final class AttributeSearch {
 
     List<Key> found = getKeys(attributes);
     if (found.size() > 1) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "one-label-for-a-pair",
           "",
           Work.NONE,

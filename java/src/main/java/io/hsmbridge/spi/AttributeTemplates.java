@@ -100,7 +100,7 @@ final class AttributeTemplates {
     for (KeyAttribute component : COMPONENTS) {
       if (map != null && map.get(component) != null) {
         AddAttributeException cause =
-            Refusal.of(
+            Refusal.attach(
                 "refused-attribute",
                 component.name(),
                 new AddAttributeException(
@@ -147,7 +147,7 @@ final class AttributeTemplates {
             ? SecretAlgorithm.ofName(algorithm).map(known -> known.keyType)
             : Optional.ofNullable(algorithm).map(SoftwareKeys.PAIR_TYPES::get);
     if (type.isEmpty()) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-key",
           String.valueOf(algorithm),
           new NoSuchAlgorithmException(
@@ -182,7 +182,7 @@ final class AttributeTemplates {
       throws InvalidAlgorithmParameterException {
     Object previous = template.put(name, value);
     if (previous != null && !previous.equals(value)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           name,
           new InvalidAlgorithmParameterException(
@@ -272,7 +272,7 @@ final class AttributeTemplates {
 
   private static long bytesOfBits(long bits) throws InvalidAlgorithmParameterException {
     if (bits % Byte.SIZE != 0) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           "SIZE",
           new InvalidAlgorithmParameterException(
@@ -284,7 +284,7 @@ final class AttributeTemplates {
   private static long checkBits(KeyAttribute attribute, long bits)
       throws InvalidAlgorithmParameterException {
     if (bits <= 0) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           attribute.name(),
           new InvalidAlgorithmParameterException(
@@ -297,7 +297,7 @@ final class AttributeTemplates {
     return Curve.ofParameters(parameters)
         .orElseThrow(
             () ->
-                Refusal.of(
+                Refusal.attach(
                     "unsupported-key",
                     "CURVE_NOT_SUPPORTED",
                     new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS"))));
@@ -320,7 +320,7 @@ final class AttributeTemplates {
         Curve.ofEncoding((byte[]) parameters)
             .orElseThrow(
                 () ->
-                    Refusal.of(
+                    Refusal.attach(
                         "unsupported-key",
                         "CURVE_NOT_SUPPORTED",
                         new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS"))));

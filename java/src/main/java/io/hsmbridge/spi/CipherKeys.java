@@ -45,7 +45,7 @@ final class CipherKeys {
               + SoftwareKeys.describe(candidate)
               + ".";
       if (kind == half && candidate instanceof RSAKey) {
-        throw Refusal.of(
+        throw Refusal.attach(
             "unsupported-algorithm",
             transformation.name() + " with the other key of the pair",
             work,

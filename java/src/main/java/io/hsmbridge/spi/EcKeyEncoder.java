@@ -39,7 +39,7 @@ final class EcKeyEncoder extends KeyEncoder {
   @Override
   byte[] publicKey(KeyAttributesMap map) throws InvalidKeySpecException {
     if (!(part(map, KeyAttribute.EC_POINT) instanceof ECPoint point)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           "EC_POINT",
           Work.IMPORT,
@@ -87,7 +87,7 @@ final class EcKeyEncoder extends KeyEncoder {
   private static Curve require(Optional<Curve> curve) throws InvalidKeySpecException {
     return curve.orElseThrow(
         () ->
-            Refusal.of(
+            Refusal.attach(
                 "unsupported-key",
                 "CURVE_NOT_SUPPORTED",
                 Work.IMPORT,

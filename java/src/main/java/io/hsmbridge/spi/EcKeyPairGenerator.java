@@ -30,7 +30,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
         Curve.ofSize(bits)
             .orElseThrow(
                 () ->
-                    Refusal.of(
+                    Refusal.attach(
                         "unsupported-key",
                         "CURVE_NOT_SUPPORTED",
                         Work.GENERATE_PAIR,
@@ -71,7 +71,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
     use(
         curve.orElseThrow(
             () ->
-                Refusal.of(
+                Refusal.attach(
                     "unsupported-key",
                     "CURVE_NOT_SUPPORTED",
                     Work.GENERATE_PAIR,

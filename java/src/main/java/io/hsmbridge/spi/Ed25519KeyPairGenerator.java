@@ -28,7 +28,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   void useSize(int bits) {
     if (bits != BITS) {
 
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-key",
           "CURVE_NOT_SUPPORTED",
           Work.GENERATE_PAIR,
@@ -42,7 +42,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
     String name = parameters instanceof NamedParameterSpec named ? named.getName() : null;
     if (!"Ed25519".equalsIgnoreCase(name)) {
 
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-key",
           "CURVE_NOT_SUPPORTED",
           Work.GENERATE_PAIR,

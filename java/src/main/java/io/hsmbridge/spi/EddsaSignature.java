@@ -36,7 +36,7 @@ final class EddsaSignature extends HsmSignature {
     if (!(parameters instanceof EdDSAParameterSpec eddsa)) {
       super.setParameters(parameters);
     } else if (eddsa.isPrehash() != prehashed || eddsa.getContext().isPresent()) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           "EdDSAParameterSpec",
           Work.NONE,

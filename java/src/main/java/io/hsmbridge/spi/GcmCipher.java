@@ -75,7 +75,7 @@ final class GcmCipher extends HsmCipher {
 
       String message = "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".";
       if (JDK_TAG_BITS.contains(gcm.getTLen())) {
-        throw Refusal.of(
+        throw Refusal.attach(
             "unsupported-algorithm",
             transformation.name() + " with a tag of " + gcm.getTLen() + " bits",
             work(),

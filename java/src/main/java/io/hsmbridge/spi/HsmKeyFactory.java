@@ -114,7 +114,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       return;
     }
     if (isValid(spec, inSoftware)) {
-      Refusal.of("unsupported-key", spec.getClass().getSimpleName(), Work.NONE, refusal);
+      Refusal.attach("unsupported-key", spec.getClass().getSimpleName(), Work.NONE, refusal);
     } else {
       Refusal.ofAnyProvider(refusal);
     }

@@ -61,7 +61,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
       throw Refusal.ofAnyProvider(new InvalidParameterException(message));
     }
     if (algorithm == SecretAlgorithm.DESEDE && bits != algorithm.defaultBits) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-key",
           "DESede " + requested,
           Work.GENERATE,
@@ -101,7 +101,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
       next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
       algorithm.complete(next);
     } catch (InvalidAlgorithmParameterException e) {
-      throw Refusal.of("refused-attribute", "KeyAttributesMap", new Work("generate", 0), e);
+      throw Refusal.attach("refused-attribute", "KeyAttributesMap", new Work("generate", 0), e);
     }
     connection.checkGeneration(algorithm.generation, next, ExceptionMapping::parameters);
     template = next;

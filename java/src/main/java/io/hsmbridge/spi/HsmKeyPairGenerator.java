@@ -83,7 +83,7 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
       complete(ofPublic, ofPrivate);
       setTemplates(ofPublic, ofPrivate);
     } catch (InvalidAlgorithmParameterException e) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute", "KeyPairAttributesMap", new Work("generate_pair", 0), e);
     }
   }
@@ -136,7 +136,7 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   }
 
   static InvalidAlgorithmParameterException missingAttribute(String algorithm, String attribute) {
-    return Refusal.of(
+    return Refusal.attach(
         "refused-attribute",
         "KeyPairAttributesMap",
         new InvalidAlgorithmParameterException(

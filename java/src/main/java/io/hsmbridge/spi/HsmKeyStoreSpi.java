@@ -205,7 +205,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) {
     throw failures.record(
         "setKeyEntry",
-        Refusal.of(
+        Refusal.attach(
             "unsupported-algorithm",
             "setKeyEntry with bytes",
             KeyStoreEntrySetter.work(alias),

@@ -98,7 +98,7 @@ final class HsmMac extends MacSpi {
     if (count > room) {
       // The engine refuses the buffered data if the algorithm has a lower limit.
       finish();
-      throw Refusal.of(
+      throw Refusal.attach(
           "too-much-data",
           "DATA_LEN_RANGE",
           Work.NONE,

@@ -226,7 +226,7 @@ class HsmSignature extends SignatureSpi {
   /** Decides the refusal of data that fit into no request, and so have not reached the engine. */
   private static void decideIfTooLong(HsmException refusal, byte[] data, String operation) {
     if (data.length > Engine.MAX_DATA) {
-      Refusal.of("too-much-data", "DATA_LEN_RANGE", new Work(operation, 0), refusal);
+      Refusal.attach("too-much-data", "DATA_LEN_RANGE", new Work(operation, 0), refusal);
     }
   }
 

@@ -98,7 +98,7 @@ class KeyEncoder {
   static byte[] bytes(KeyAttributesMap map, KeyAttribute part) throws InvalidKeySpecException {
     Object value = part(map, part);
     if (!(value instanceof byte[])) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           part.name(),
           Work.IMPORT,
@@ -118,7 +118,7 @@ class KeyEncoder {
   }
 
   static AttributeException incomplete(KeyAttribute missing) {
-    return Refusal.of(
+    return Refusal.attach(
         "refused-attribute",
         missing.name(),
         Work.IMPORT,

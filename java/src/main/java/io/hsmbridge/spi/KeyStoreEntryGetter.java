@@ -97,7 +97,7 @@ final class KeyStoreEntryGetter {
     List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "one-label-for-a-pair",
           "",
           Work.NONE,

@@ -129,7 +129,7 @@ final class KeyStoreEntrySetter {
       // A command does not see the session keys of a program.
       String command =
           key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-entry",
           "deleteEntry",
           Work.NONE,
@@ -225,7 +225,7 @@ final class KeyStoreEntrySetter {
                   + Quoting.forShell(alias)
                   + "`."
               : "generate it with the alias as its label.";
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-entry",
           "setKeyEntry",
           Work.NONE,
@@ -322,7 +322,7 @@ final class KeyStoreEntrySetter {
   }
 
   private KeyStoreException inUse(String alias, String user) {
-    return Refusal.of(
+    return Refusal.attach(
         "refused-entry",
         "setKeyEntry",
         Work.NONE,

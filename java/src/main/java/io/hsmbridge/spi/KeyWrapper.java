@@ -35,7 +35,7 @@ record KeyWrapper(
   /** Returns the engine's result, which may begin with an IV. */
   byte[] wrap(Key payload) throws IllegalBlockSizeException, InvalidKeyException {
     if (!(payload instanceof HsmKey wrapped)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "software-key-in-init",
           "wrap",
           new Work("wrap", key.use(handle -> handle)),
@@ -65,7 +65,7 @@ record KeyWrapper(
   Key unwrap(byte[] wrapped, String algorithm, int kind, Map<String, Object> attributes, Work work)
       throws InvalidKeyException, NoSuchAlgorithmException {
     if (kind == Cipher.PUBLIC_KEY) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           transformation.name() + " to unwrap a public key",
           work,

@@ -35,7 +35,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
 
     Hash requested = Hash.require(other.getDigestAlgorithm());
     if (!anyHash && requested != hash) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           "OAEPParameterSpec",
           new InvalidAlgorithmParameterException(
@@ -48,7 +48,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
 
     if (!"MGF1".equalsIgnoreCase(other.getMGFAlgorithm())
         || !(other.getMGFParameters() instanceof MGF1ParameterSpec mgf)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           "OAEPParameterSpec",
           new InvalidAlgorithmParameterException(
@@ -57,7 +57,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
                   + "."));
     }
     if (!(other.getPSource() instanceof PSource.PSpecified ofCaller)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           "OAEPParameterSpec",
           new InvalidAlgorithmParameterException(

@@ -79,7 +79,7 @@ final class PssSignature extends HsmSignature {
     try {
       return Hash.require(name);
     } catch (InvalidAlgorithmParameterException e) {
-      throw Refusal.of("unsupported-algorithm", "PSS with " + name, Work.NONE, e);
+      throw Refusal.attach("unsupported-algorithm", "PSS with " + name, Work.NONE, e);
     }
   }
 

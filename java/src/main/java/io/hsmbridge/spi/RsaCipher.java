@@ -47,7 +47,7 @@ final class RsaCipher extends HsmCipher {
         oaep = defaults.with(spec, anyHash);
       } catch (InvalidAlgorithmParameterException e) {
         if (spec instanceof OAEPParameterSpec) {
-          throw Refusal.of(
+          throw Refusal.attach(
               "unsupported-algorithm", transformation.name() + " with other hashes", work(), e);
         }
         throw e;

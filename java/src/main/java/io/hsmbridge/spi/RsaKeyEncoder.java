@@ -47,7 +47,7 @@ final class RsaKeyEncoder extends KeyEncoder {
   @Override
   byte[] privateKey(KeySpec spec) throws InvalidKeySpecException {
     if (!(spec instanceof RSAPrivateCrtKeySpec)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-key",
           "RSA without primes",
           new InvalidKeySpecException(

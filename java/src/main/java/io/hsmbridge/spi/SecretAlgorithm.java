@@ -77,7 +77,7 @@ enum SecretAlgorithm {
     AttributeTemplates.putExpected(template, Attributes.KEY_TYPE, keyType);
     Object bytes = template.get(Attributes.VALUE_LEN);
     if (bytes == null && naturalBits == 0) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "refused-attribute",
           "SIZE",
           new InvalidAlgorithmParameterException(

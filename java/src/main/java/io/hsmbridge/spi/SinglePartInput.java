@@ -80,7 +80,7 @@ final class SinglePartInput implements CipherInput {
       byte[] result = operation.apply(all);
       if (overflowed || taken < length) {
         Arrays.fill(result, (byte) 0);
-        throw Refusal.of(
+        throw Refusal.attach(
             "too-much-data",
             "DATA_LEN_RANGE",
             Work.NONE,

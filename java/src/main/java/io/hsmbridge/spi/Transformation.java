@@ -44,7 +44,7 @@ record Transformation(String name, String keyAlgorithm, long mechanism, Set<Inte
    */
   void requireMode(int mode, Work work) {
     if (!modes.contains(mode)) {
-      throw Refusal.of(
+      throw Refusal.attach(
           "unsupported-algorithm",
           name + " to " + verb(mode),
           work,
