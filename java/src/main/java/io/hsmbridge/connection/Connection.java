@@ -378,11 +378,11 @@ public final class Connection {
 
   public synchronized void login(Credentials credentials) throws LoginException {
     String line = CallSite.current().line();
-    boolean isRestart = Environments.current().isRestart("login " + line);
+    boolean mayReplace = Environments.current().mayReplaceEarlier("login " + line);
     try {
       if (login != null && login.isProvisional()) {
         replaceProvisionalLogin(credentials, line);
-      } else if (isRestart && Login.explicit(credentials, line).equals(login)) {
+      } else if (mayReplace && Login.explicit(credentials, line).equals(login)) {
         verify(credentials);
       } else {
         loginOnce(credentials, line);

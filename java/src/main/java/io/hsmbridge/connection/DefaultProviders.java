@@ -26,11 +26,11 @@ public final class DefaultProviders {
   }
 
   /** Notes a new provider of the program. Tests that share a JVM may each create one. */
-  public static void created(Connection connection, boolean isRestart) {
+  public static void created(Connection connection, boolean mayReplace) {
     Environment environment = Environments.current();
     boolean isOfOneProgram = CallSite.current().isOutsideTests() || environment.judgesEachTest();
     long now = environment.testNumber();
-    if (isOfOneProgram && CREATED.getAndSet(now) == now && !isRestart) {
+    if (isOfOneProgram && CREATED.getAndSet(now) == now && !mayReplace) {
       connection.recordFinding("second-provider", "");
     }
   }

@@ -38,18 +38,20 @@ public interface Environment {
   long testNumber();
 
   /**
-   * Notes a step of the program's start, and returns whether this JVM starts the program again.
+   * Notes a step of the program's start, such as its login, and returns whether it may replace the
+   * same step of an earlier start in this JVM.
    *
    * @param step equal for the same step of each start
    */
-  boolean isRestart(String step);
+  boolean mayReplaceEarlier(String step);
 
   /**
    * Lets a new provider take the place of a registered one that a new JVM would not have.
    *
+   * @param mayReplace the result of {@link #mayReplaceEarlier} for the new provider
    * @return what the new provider must run whenever it is asked for its name
    */
-  Runnable prepareRegistration(String name, boolean isRestart);
+  Runnable prepareRegistration(String name, boolean mayReplace);
 
   /** Returns the name that a provider has now: another one while a new provider takes its place. */
   String nameOf(Provider provider, String ownName);

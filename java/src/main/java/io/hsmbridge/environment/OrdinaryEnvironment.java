@@ -37,12 +37,12 @@ public final class OrdinaryEnvironment implements Environment {
   }
 
   @Override
-  public boolean isRestart(String step) {
+  public boolean mayReplaceEarlier(String step) {
     return false;
   }
 
   @Override
-  public Runnable prepareRegistration(String name, boolean isRestart) {
+  public Runnable prepareRegistration(String name, boolean mayReplace) {
     return () -> {};
   }
 

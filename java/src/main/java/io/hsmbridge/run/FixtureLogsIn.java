@@ -29,12 +29,12 @@ final class FixtureLogsIn extends TestEnvironment {
 
   /** The JVM's providers are restored after each test, so no start finds an earlier one's. */
   @Override
-  public boolean isRestart(String step) {
+  public boolean mayReplaceEarlier(String step) {
     return false;
   }
 
   @Override
-  boolean mustMakeRoom(String name, boolean isRestart) {
+  boolean mustMakeRoom(String name, boolean mayReplace) {
     return isAnnotated()
         && OpenHsms.current()
             .filter(hsm -> hsm.isOwnProvider(Security.getProvider(name)))

@@ -47,13 +47,13 @@ final class ProgramLogsIn extends TestEnvironment {
   }
 
   @Override
-  public boolean isRestart(String step) {
+  public boolean mayReplaceEarlier(String step) {
     return Restarts.isRepeated(step);
   }
 
   @Override
-  boolean mustMakeRoom(String name, boolean isRestart) {
-    return isRestart && Security.getProvider(name) != null;
+  boolean mustMakeRoom(String name, boolean mayReplace) {
+    return mayReplace && Security.getProvider(name) != null;
   }
 
   @Override

@@ -126,15 +126,15 @@ public final class PytestEnvironment implements Environment {
 
   /** Each test may start the program once. */
   @Override
-  public boolean isRestart(String step) {
+  public boolean mayReplaceEarlier(String step) {
     return steps.add(step);
   }
 
   /** Without the file, the fixture's provider stays, and the program's shares its session. */
   @Override
-  public Runnable prepareRegistration(String name, boolean isRestart) {
+  public Runnable prepareRegistration(String name, boolean mayReplace) {
     boolean stays = hasFixtureProvider && !hasFile && name.equals("CloudHSM");
-    return isRestart && !stays ? new Registration(name)::whenAskedForName : () -> {};
+    return mayReplace && !stays ? new Registration(name)::whenAskedForName : () -> {};
   }
 
   @Override

@@ -51,17 +51,17 @@ public final class RestartEnvironment implements Environment {
   }
 
   @Override
-  public boolean isRestart(String step) {
+  public boolean mayReplaceEarlier(String step) {
     // The next test may start the program too, so the usual environment must know the step.
-    usual.isRestart(step);
+    usual.mayReplaceEarlier(step);
     return steps.add(step);
   }
 
   @Override
-  public Runnable prepareRegistration(String name, boolean isRestart) {
+  public Runnable prepareRegistration(String name, boolean mayReplace) {
     // Outside of tests, a provider never gives up its name. The old one stays, and goes on working.
     boolean isInTest = !(usual instanceof OrdinaryEnvironment);
-    boolean mustMakeRoom = isInTest && isRestart && Security.getProvider(name) != null;
+    boolean mustMakeRoom = isInTest && mayReplace && Security.getProvider(name) != null;
     return mustMakeRoom ? new Registration(name)::whenAskedForName : () -> {};
   }
 

@@ -50,7 +50,7 @@ public abstract sealed class TestEnvironment implements Environment
   abstract boolean hasTestHsm();
 
   /** Returns whether a registered provider must give up its name for the program's new one. */
-  abstract boolean mustMakeRoom(String name, boolean isRestart);
+  abstract boolean mustMakeRoom(String name, boolean mayReplace);
 
   /** Returns the advice after one of the errors of a login. */
   abstract String adviceOnLogin(Problem problem);
@@ -84,8 +84,8 @@ public abstract sealed class TestEnvironment implements Environment
   }
 
   @Override
-  public Runnable prepareRegistration(String name, boolean isRestart) {
-    return mustMakeRoom(name, isRestart) ? new Registration(name)::whenAskedForName : () -> {};
+  public Runnable prepareRegistration(String name, boolean mayReplace) {
+    return mustMakeRoom(name, mayReplace) ? new Registration(name)::whenAskedForName : () -> {};
   }
 
   @Override

@@ -87,8 +87,8 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     Services.of(this, connection).forEach(this::putService);
     if (!byJdk) {
       ReplaceableProvider.removeOffered();
-      boolean isRestart = noteCreation();
-      DefaultProviders.created(connection, isRestart);
+      boolean mayReplace = noteCreation();
+      DefaultProviders.created(connection, mayReplace);
     }
   }
 
@@ -131,15 +131,18 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     whenAskedForName = Environments.current().prepareRegistration(PROVIDER_NAME, false);
   }
 
-  /** Tells the report and the environment, and returns whether the program is starting again. */
+  /**
+   * Tells the report and the environment, and returns whether this provider may replace an earlier
+   * one.
+   */
   private boolean noteCreation() {
     connection.observer().connected();
 
     Environment environment = Environments.current();
     String name = super.getName();
-    boolean isRestart = environment.isRestart("provider " + name);
-    whenAskedForName = environment.prepareRegistration(name, isRestart);
-    return isRestart;
+    boolean mayReplace = environment.mayReplaceEarlier("provider " + name);
+    whenAskedForName = environment.prepareRegistration(name, mayReplace);
+    return mayReplace;
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {
