@@ -1,11 +1,12 @@
 package io.hsmbridge.engine;
 
 /**
- * Recognizes the refusals that only their words tell apart. No other class decides by a daemon's
- * words.
+ * Recognizes the errors that only their words tell apart. No other class decides by the words of a
+ * message.
  *
  * <p>In protocol 1 a refusal has a code and a message, and released clients accept no further
- * field. So the words that are matched here are part of the protocol, and must not change.
+ * field. So the daemon's words that are matched here are part of the protocol, and must not change.
+ * The others are those of released commands, and of the JDK.
  */
 public final class RefusalTexts {
 
@@ -31,7 +32,45 @@ public final class RefusalTexts {
    * @param finding a row of docs/reference/findings.md
    */
   public static boolean isByStrictMode(Throwable refusal, String finding) {
-    return String.valueOf(refusal.getMessage()).contains("(" + finding);
+    return textOf(refusal).contains("(" + finding);
+  }
+
+  /**
+   * Returns whether {@code hsmbridge temporary} or {@code hsmbridge aws control} is too old for a
+   * request about an HSM. It takes that for the options of a fault, and answers in click's words.
+   */
+  public static boolean lacksRequest(Exception refusal) {
+    return textOf(refusal).startsWith("Got unexpected extra argument");
+  }
+
+  /** Returns whether either of them is too old for a drill. */
+  public static boolean lacksDrill(Exception refusal) {
+    return lacksRequest(refusal) || textOf(refusal).startsWith("There is no drill ");
+  }
+
+  /**
+   * Returns whether {@code hsmbridge temporary} is too old to read {@code hsmbridge.properties}.
+   */
+  public static boolean lacksProperties(Exception refusal) {
+    return textOf(refusal).startsWith("There is no HSM 'properties'");
+  }
+
+  /** Returns whether {@code hsmbridge} is too old for a command. These are click's words too. */
+  public static boolean lacksCommand(Exception refusal) {
+    return textOf(refusal).contains("No such command");
+  }
+
+  /**
+   * Returns whether a program did not start because of ERROR_ACCESS_DISABLED_BY_POLICY of Windows.
+   * The JDK reports that so in any language.
+   */
+  public static boolean isBlockedByPolicy(Exception failure) {
+    return textOf(failure).contains("CreateProcess error=1260,");
+  }
+
+  /** Returns whether jarsigner's output names an exception of the network. */
+  public static boolean isNetworkErrorOfJarsigner(String output) {
+    return output.matches("(?s)jarsigner.* java\\.net\\.\\w+Exception.*");
   }
 
   /** Returns a text without the strict mode's explanation and remedy at the end of its lines. */
@@ -39,5 +78,9 @@ public final class RefusalTexts {
     return text.replaceAll(
         "(?:Like AWS, t|T)he strict mode refuses a program that .*",
         "The strict mode refuses this.");
+  }
+
+  private static String textOf(Throwable error) {
+    return String.valueOf(error.getMessage());
   }
 }

@@ -1,6 +1,7 @@
 package io.hsmbridge.launcher;
 
 import io.hsmbridge.caller.JdkTools;
+import io.hsmbridge.engine.RefusalTexts;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -87,8 +88,7 @@ public final class ToolAdvice {
     @Override
     public void print(String text) {
       hasRefusedAlias |= JdkTools.isRefusingAlias();
-      hasNetworkError |=
-          String.valueOf(text).matches("(?s)jarsigner.* java\\.net\\.\\w+Exception.*");
+      hasNetworkError |= RefusalTexts.isNetworkErrorOfJarsigner(String.valueOf(text));
       original.print(text); // in the terminal's charset
     }
   }

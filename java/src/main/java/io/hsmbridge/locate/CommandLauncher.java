@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.text.SystemText;
 import java.io.File;
 import java.io.IOException;
@@ -25,9 +26,6 @@ public final class CommandLauncher {
   /** They open the key files of a twin. The command hides its variables from other programs. */
   private static final List<String> KEY_FILE_PASSWORDS =
       List.of("HSMBRIDGE_SOURCE_PASSWORD", "HSMBRIDGE_KEY_PASSWORD");
-
-  /** ERROR_ACCESS_DISABLED_BY_POLICY of Windows, as the JDK reports it in any language. */
-  private static final String BLOCKED_BY_POLICY = "CreateProcess error=1260,";
 
   private static final String APPLOCKER_REMEDY =
       "AppLocker or another policy forbids programs in that folder. Ask your administrator for a"
@@ -107,7 +105,7 @@ public final class CommandLauncher {
 
   static IOException startFailure(Path program, IOException cause) {
     String message = program + " cannot be started: " + cause.getMessage();
-    if (message.contains(BLOCKED_BY_POLICY)) {
+    if (RefusalTexts.isBlockedByPolicy(cause)) {
       return new IOException(message + ". " + APPLOCKER_REMEDY, cause);
     }
     return CommandFinder.isProgram(program)

@@ -1,5 +1,6 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.software.Software;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,9 +30,6 @@ public record TestProperties(
   static final TestProperties DEFAULTS =
       new TestProperties(List.of(), Shape.DEFAULT, Map.of(), Map.of(), Map.of(), "may-fail", false);
 
-  /** How a command before the one reader answers the request for it. */
-  private static final String UNKNOWN_REQUEST = "There is no HSM 'properties'";
-
   private static volatile TestProperties ofFile;
 
   /** Returns those of the file, which must exist. The first call starts the command. */
@@ -50,8 +48,7 @@ public record TestProperties(
       Path file = PropertiesFile.path();
       return of(file, HsmCommand.readProperties(file));
     } catch (IOException e) {
-      boolean isOld = String.valueOf(e.getMessage()).startsWith(UNKNOWN_REQUEST);
-      throw failure(isOld ? HsmControl.TOO_OLD : e.getMessage());
+      throw failure(RefusalTexts.lacksProperties(e) ? HsmControl.TOO_OLD : e.getMessage());
     }
   }
 

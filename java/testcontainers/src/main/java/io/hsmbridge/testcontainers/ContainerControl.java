@@ -1,6 +1,7 @@
 package io.hsmbridge.testcontainers;
 
 import com.github.dockerjava.api.DockerClient;
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.run.HsmControl;
 import java.io.IOException;
 
@@ -37,7 +38,7 @@ final class ContainerControl {
     if (failure == null) {
       return control;
     }
-    if (lacksVerb(failure)) {
+    if (RefusalTexts.lacksCommand(failure)) {
       throw new IllegalStateException(TOO_OLD, failure);
     }
     throw new IllegalStateException(
@@ -45,13 +46,6 @@ final class ContainerControl {
             + " not start: "
             + failure.getMessage(),
         failure);
-  }
-
-  /**
-   * A command before version 0.5.0 says only this, in click's words, about a verb that it lacks.
-   */
-  private static boolean lacksVerb(Exception failure) {
-    return String.valueOf(failure.getMessage()).contains("No such command");
   }
 
   void close() throws IOException {
