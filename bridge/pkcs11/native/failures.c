@@ -1,15 +1,9 @@
-#include "library.h"
+#include "failures.h"
 
 #include <string.h>
 
-/* How this thread's current function has failed. Without a request, the first connection of the first slot reports. */
-typedef struct {
-    size_t slot;
-    size_t link;
-    bool has_finding;
-} Failure;
-
-static _Thread_local Failure failure;
+/* Whether the module itself has refused this thread's current function, with a finding. */
+static _Thread_local bool is_refused;
 
 /* Returns whether a code answers a question, or says that the work is done already. Correct programs get these. */
 static bool is_answer(const char *function, CK_RV code) {
@@ -33,14 +27,15 @@ static bool is_answer(const char *function, CK_RV code) {
     }
 }
 
-static void report_failure(const char *function, CK_RV code) {
-    Call call = begin_slot_call(FIRST_SLOT + failure.slot, "failed", 2);
-    call.link = failure.link;
+static void report_failure(const char *function, CK_RV code, FailedRequests failed) {
+    Call call = begin_slot_call(FIRST_SLOT + failed.slot, "failed", 2);
+    call.link = failed.link;
     call.is_optional = true;
     write_text(&call.request, function);
     write_number(&call.request, code);
     (void)send_call(call);
-    forget_reason(); /* that of an older daemon, which lacks the method */
+    forget_reason();              /* that of an older daemon, which lacks the method */
+    (void)take_failed_requests(); /* this request is none of the program's */
 }
 
 CK_RV end_function(const char *function, CK_RV code) {
@@ -49,10 +44,11 @@ CK_RV end_function(const char *function, CK_RV code) {
         return code;
     }
 
-    if (!failure.has_finding && !is_answer(function, code)) {
-        report_failure(function, code);
+    FailedRequests failed = take_failed_requests();
+    if (!is_refused && !failed.has_finding && !is_answer(function, code)) {
+        report_failure(function, code, failed);
     }
-    failure = (Failure){0};
+    is_refused = false;
     return code;
 }
 
@@ -62,12 +58,6 @@ CK_RV refuse_as_aws(CK_SLOT_ID slot, CK_RV code, const char *finding, const char
     write_text(&call.request, detail);
     (void)send_call(call);
 
-    failure.has_finding = true;
+    is_refused = true;
     return code;
-}
-
-void note_failed_request(const Call *call) {
-    failure.slot = call->slot;
-    failure.link = call->answer.bytes ? call->link : 0; /* a session's connection opens with its first request */
-    failure.has_finding |= call->has_finding;
 }

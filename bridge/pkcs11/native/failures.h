@@ -1,7 +1,8 @@
 /* Tells the report how the program's calls end. */
 #pragma once
 
-#include "link.h"
+#include "library.h"
+#include "log.h"
 
 /* Ends a function of Cryptoki, and returns its code. It logs an error, and reports one that has no finding. */
 CK_RV end_function(const char *function, CK_RV code);
@@ -9,6 +10,3 @@ CK_RV end_function(const char *function, CK_RV code);
 
 /* Reports that the module refuses a call by a rule of CloudHSM, and returns the code. An older daemon ignores it. */
 CK_RV refuse_as_aws(CK_SLOT_ID slot, CK_RV code, const char *finding, const char *detail);
-
-/* Keeps what `end_function` must know about a request of this thread that has failed. */
-void note_failed_request(const Call *call);

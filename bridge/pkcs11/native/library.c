@@ -39,6 +39,7 @@ static struct {
 } library;
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
+static _Thread_local FailedRequests failed;
 
 /* Returns a session, or NULL; the caller holds the lock. */
 static Session *look_up(CK_SESSION_HANDLE session) {
@@ -214,7 +215,7 @@ bool is_standard(CK_SLOT_ID slot) {
     return strcasestr(library.slots[slot - FIRST_SLOT].place.options, "standard") != NULL;
 }
 
-CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) {
+bool open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) {
     size_t place = 0;
     size_t link = 0;
     Slot *entry = &library.slots[slot - FIRST_SLOT];
@@ -240,10 +241,7 @@ CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) 
     }
     pthread_mutex_unlock(&library.lock);
     pthread_mutex_unlock(&entry->opening);
-    if (place >= MAX_SESSIONS) {
-        return refuse_as_aws(slot, CKR_SESSION_COUNT, "quota", "sessions");
-    }
-    return CKR_OK;
+    return place < MAX_SESSIONS;
 }
 
 CK_RV find_session(CK_SESSION_HANDLE session, CK_SESSION_INFO *found) {
@@ -381,6 +379,18 @@ void mark_finished(const Call *call, const char *operation) {
     pthread_mutex_unlock(&library.lock);
 }
 
+static void note_failed_request(const Call *call) {
+    failed.slot = call->slot;
+    failed.link = call->answer.bytes ? call->link : 0; /* a session's connection opens with its first request */
+    failed.has_finding |= call->has_finding;
+}
+
+FailedRequests take_failed_requests(void) {
+    FailedRequests taken = failed;
+    failed = (FailedRequests){0};
+    return taken;
+}
+
 bool exchange(Call *call) {
     if (call->rv == CKR_OK && call->request.failed) {
         call->rv = CKR_HOST_MEMORY;
@@ -422,12 +432,11 @@ CK_RV send_call(Call call) {
     return end_call(&call);
 }
 
-/* Ends a session; the login ends with the last one of the slot. */
-CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
+CK_RV close_session(CK_SESSION_HANDLE session) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(session, &found);
     if (rv != CKR_OK) {
-        return logged(rv);
+        return rv;
     }
     send_call(begin_call(session, "closeSession", 0)); /* without the daemon, its keys are gone anyway */
 
@@ -439,5 +448,5 @@ CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
         send_call(begin_slot_call(found.slotID, "leave", 0));
     }
     pthread_mutex_unlock(&entry->opening);
-    return logged(CKR_OK);
+    return CKR_OK;
 }

@@ -1,12 +1,17 @@
 /* The library between C_Initialize and C_Finalize: its slots and its sessions. */
 #pragma once
 
-#include "failures.h"
 #include "link.h"
-#include "log.h"
 
 #define FIRST_SLOT 0x2000000000000001UL
 enum { MAX_SESSIONS = 1024 };
+
+/* The connection of the last request that has failed. Without one, it is the first connection of the first slot. */
+typedef struct {
+    size_t slot;
+    size_t link;
+    bool has_finding; /* the daemon has recorded a finding for any of them */
+} FailedRequests;
 
 CK_RV open_library(void);
 CK_RV close_library(void);
@@ -16,7 +21,10 @@ CK_RV require_slot(CK_SLOT_ID slot);
 /* Returns whether the user allows what PKCS#11 specifies and AWS's library refuses. */
 bool is_standard(CK_SLOT_ID slot);
 
-CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session);
+/* Returns false if MAX_SESSIONS are open. */
+bool open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session);
+/* Ends a session; the login ends with the last one of the slot. */
+CK_RV close_session(CK_SESSION_HANDLE session);
 /* Looks up a session's slot and flags. */
 CK_RV find_session(CK_SESSION_HANDLE session, CK_SESSION_INFO *found);
 /* Returns a slot's next session, the first one for 0; returns 0 at the end. */
@@ -29,6 +37,8 @@ Call begin_call(CK_SESSION_HANDLE session, const char *method, size_t arguments)
 bool exchange(Call *call);
 /* Sends a request whose answer has only a code, and ends the call. */
 CK_RV send_call(Call call);
+/* Returns what `exchange` has noted about this thread's failed requests, and forgets it. */
+FailedRequests take_failed_requests(void);
 
 /* Defers a request that begins the same operation as before; returns whether it did. */
 bool try_defer(const Call *call);

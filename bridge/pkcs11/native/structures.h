@@ -1,6 +1,7 @@
 /* Marshals Cryptoki's structures, which hold pointers; an invalid one sets the call's code. */
 #pragma once
 
+#include "failures.h"
 #include "library.h"
 
 enum { MAX_ATTRIBUTES = 200 }; /* of one template */

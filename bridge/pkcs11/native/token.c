@@ -176,7 +176,14 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
     if (!(flags & CKF_SERIAL_SESSION)) {
         return logged(CKR_SESSION_PARALLEL_NOT_SUPPORTED);
     }
-    return logged(open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession));
+    if (!open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession)) {
+        return logged(refuse_as_aws(slotID, CKR_SESSION_COUNT, "quota", "sessions"));
+    }
+    return logged(CKR_OK);
+}
+
+CK_RV C_CloseSession(CK_SESSION_HANDLE hSession) {
+    return logged(close_session(hSession));
 }
 
 CK_RV C_CloseAllSessions(CK_SLOT_ID slotID) {

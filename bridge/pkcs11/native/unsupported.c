@@ -1,5 +1,5 @@
 /* The functions that CloudHSM's library does not support: all that no other file here defines. */
-#include "library.h"
+#include "failures.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 #define NOT_SUPPORTED(name, arguments) \

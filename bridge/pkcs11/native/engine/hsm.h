@@ -3,6 +3,7 @@
 
 #include "libcrypto.h"
 
+#include "../failures.h"
 #include "../library.h"
 
 enum { MAX_PUBLIC_BYTES = 2048 };
