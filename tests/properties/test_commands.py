@@ -1,9 +1,6 @@
 """``hsmbridge init`` and the container take the file of the tests."""
 
 import json
-import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -11,8 +8,8 @@ import pytest
 from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.cli.session.login_file import read_login
 from bridge.engine import HsmError
-from bridge.jvm import find_jdk
-from support.cli.command import answer, clean_environment, process, run
+from support.cli.command import answer, process, run
+from support.cli.script import typed
 from support.ports import free_port
 
 pytestmark = pytest.mark.programs
@@ -29,14 +26,6 @@ configure-jce = --enable-ecdh-without-kdf
 configure-pkcs11 = --enable-certificate-storage
 """
 ADMIN = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password"}
-
-
-def typed(home, script):
-    path = f"{Path(sys.executable).parent}:{find_jdk()}/bin:{os.environ['PATH']}"
-    environment = clean_environment(home, {"PATH": path, "TMPDIR": str(home.parent)})
-    ran = subprocess.run(["sh", "-ec", script], env=environment, input="", capture_output=True, text=True)
-    assert ran.returncode == 0, ran.stdout + ran.stderr
-    return ran.stdout
 
 
 def test_each_user_of_init_has_the_files_password_and_options_override(save, tmp_path):

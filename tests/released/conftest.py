@@ -1,4 +1,4 @@
-"""Version 0.1.0: its wheel, and a home and files that its commands wrote."""
+"""Version 0.1.0: its wheel, and a home and files that its commands wrote. test_project.py has version 0.7.0."""
 
 import json
 import os
