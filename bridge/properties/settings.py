@@ -3,7 +3,7 @@
 import os
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from enum import StrEnum
 from functools import cached_property, partial
 from pathlib import Path
@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Annotated, NamedTuple
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.locate.rules import rule_list
 from bridge.production.declarations import checked_reasons
 from bridge.production.judge import FailOn
 from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key, user_name
@@ -49,7 +48,8 @@ class Entry(NamedTuple):
         return bare(unescaped(with_slashes(self.written)))
 
 
-class Setting(NamedTuple):
+@dataclass(frozen=True)
+class Setting:
     """A key of the file.
 
     Attributes:
@@ -57,6 +57,8 @@ class Setting(NamedTuple):
         parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
         example: a line that works.
         meaning: for the manual's table.
+        needs_files: whether a line asks for the machine's files, and so for an HSM before the first test. Java must
+            know that before it starts this reader, so ``properties.late`` in rules.properties lists the other keys.
         parses_blank: whether a value counts even if it is empty, or looks like a comment.
     """
 
@@ -64,12 +66,9 @@ class Setting(NamedTuple):
     parse: Callable[[Entry], object]
     example: str
     meaning: str
+    _: KW_ONLY
+    needs_files: bool
     parses_blank: bool = False
-
-    @property
-    def is_early(self) -> bool:
-        """Whether it asks for the machine's files. Java must know that before it starts this reader."""
-        return self.key.partition(".")[0] not in rule_list("properties.late")
 
 
 class NamedPath(NamedTuple):
@@ -159,12 +158,12 @@ def _chosen_path(entry: Entry) -> NamedPath | None:
 
 
 def _machine_file(key: str, path: str, what: str) -> Setting:
-    return Setting(key, _chosen_path, f"{key} = {path}", f"a path for {what}")
+    return Setting(key, _chosen_path, f"{key} = {path}", f"a path for {what}", needs_files=True)
 
 
 def _password_of(key: str, what: str) -> Setting:
     meaning = f"the password of {what}; by default any password opens it"
-    return Setting(key, _store_password, f"{key} = changeit", meaning, parses_blank=True)
+    return Setting(key, _store_password, f"{key} = changeit", meaning, needs_files=True, parses_blank=True)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -181,6 +180,7 @@ class Properties:
             partial(_member, HsmType),
             "hsm-type = hsm2m.medium",
             "the type, hsm1.medium or hsm2m.medium; by default the twin's, or hsm2m.medium",
+            needs_files=False,
         ),
     ] = None
     mode: Annotated[
@@ -190,15 +190,28 @@ class Properties:
             partial(_member, Mode),
             "mode = fips",
             "the mode; by default the twin's, or non-fips; an hsm1.medium is always in FIPS mode",
+            needs_files=False,
         ),
     ] = None
     hsms: Annotated[
         int | None,
-        Setting("hsms", _hsms, "hsms = 3", "the number of HSMs; by default the twin's, or two if strict, or one"),
+        Setting(
+            "hsms",
+            _hsms,
+            "hsms = 3",
+            "the number of HSMs; by default the twin's, or two if strict, or one",
+            needs_files=False,
+        ),
     ] = None
     twin: Annotated[
         Sequence[NamedPath],
-        Setting("twin", _twin, "twin = production", "the files or folders of a twin; in the file, with commas"),
+        Setting(
+            "twin",
+            _twin,
+            "twin = production",
+            "the files or folders of a twin; in the file, with commas",
+            needs_files=False,
+        ),
     ] = ()
     users: Annotated[
         Mapping[str, str],
@@ -207,6 +220,7 @@ class Properties:
             _user,
             "user.orders = test-password",
             "a crypto user with a password; the first one is the default user",
+            needs_files=False,
         ),
     ] = field(default_factory=dict)
     environment_login: Annotated[
@@ -216,6 +230,7 @@ class Properties:
             lambda entry: entry.word.lower(),
             "environment-login = orders",
             "the user in production's `HSM_USER`, who becomes the default user; JUnit ignores the real variables",
+            needs_files=False,
         ),
     ] = ""
     keys: Annotated[
@@ -225,11 +240,18 @@ class Properties:
             lambda entry: parse_key(entry.line, entry.name, entry.value),
             "key.receipts = ec secp256r1",
             "a secret key, or a pair with a certificate",
+            needs_files=True,
         ),
     ] = field(default_factory=dict)
     imports: Annotated[
         Mapping[str, Import],
-        Setting("import.FILE", _import, "import.test-keys.p12 = changeit", "a keystore or key file, with its password"),
+        Setting(
+            "import.FILE",
+            _import,
+            "import.test-keys.p12 = changeit",
+            "a keystore or key file, with its password",
+            needs_files=True,
+        ),
     ] = field(default_factory=dict)
     key_passwords: Annotated[
         Mapping[str, Sequence[str]],
@@ -238,6 +260,7 @@ class Properties:
             _either_password,
             "key-password.signer = changeit",
             "the password of an imported key, if it has its own",
+            needs_files=True,
         ),
     ] = field(default_factory=dict)
     certificates: Annotated[
@@ -247,6 +270,7 @@ class Properties:
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
             "a new certificate for an imported pair or a twin's; the label `*` means all pairs without one",
+            needs_files=True,
         ),
     ] = field(default_factory=dict)
     jce: Annotated[
@@ -256,6 +280,7 @@ class Properties:
             partial(_switches, "jce"),
             "configure-jce = --enable-ecdh-without-kdf",
             "the switches that production gives `configure-jce`",
+            needs_files=False,
         ),
     ] = field(default_factory=dict)
     pkcs11: Annotated[
@@ -265,6 +290,7 @@ class Properties:
             partial(_switches, "pkcs11"),
             "configure-pkcs11 = --enable-certificate-storage",
             "the switches of `configure-pkcs11`; by default those of `configure-jce`",
+            needs_files=True,
             parses_blank=True,
         ),
     ] = None
@@ -281,11 +307,23 @@ class Properties:
     ] = None
     accepted: Annotated[
         Mapping[str, str],
-        Setting("accept.NAME", _reason, "accept.ecdsa-p1363 = Only the demo uses it", "an accepted finding, and why"),
+        Setting(
+            "accept.NAME",
+            _reason,
+            "accept.ecdsa-p1363 = Only the demo uses it",
+            "an accepted finding, and why",
+            needs_files=False,
+        ),
     ] = field(default_factory=dict)
     expected: Annotated[
         Mapping[str, str],
-        Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", "an expected refusal, and why"),
+        Setting(
+            "expect.NAME",
+            _reason,
+            "expect.hkdf = The library probes for it",
+            "an expected refusal, and why",
+            needs_files=False,
+        ),
     ] = field(default_factory=dict)
     fail_on: Annotated[
         FailOn,
@@ -294,6 +332,7 @@ class Properties:
             partial(_member, FailOn),
             "fail-on = fails",
             "which findings fail a test: `may-fail` (possible failures too), `fails` (only certain ones) or `never`",
+            needs_files=False,
         ),
     ] = FailOn.MAY_FAIL
 
@@ -310,7 +349,7 @@ class Properties:
     @property
     def wants_files(self) -> bool:
         """Whether the application needs the machine's files, and so an HSM before it starts."""
-        return any(SETTINGS[name].is_early for name in self.lines)
+        return any(SETTINGS[name].needs_files for name in self.lines)
 
     @property
     def names_pkcs11(self) -> bool:

@@ -63,7 +63,7 @@ def table() -> str:
         "| --- | --- | --- | --- | --- |",
     ]
     for each in SETTINGS.values():
-        line = _code(each.example) + "†" * each.is_early
+        line = _code(each.example) + "†" * each.needs_files
         rows.append(_row(each.meaning, line, BY_KEY.get(each.key, Spellings())))
 
     rows += [_row(meaning, "", other) for meaning, other in NOT_IN_THE_FILE.items()]
