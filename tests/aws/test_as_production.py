@@ -90,8 +90,13 @@ def test_report_covers_the_cluster_and_the_api(strict, tmp_path):
     sign(tmp_path, remote)
     boto3.client("kms", "us-east-1", endpoint_url=strict.url, **TEST_KEY).list_keys()
     strict.run("move-clock", "1s")
-    report = strict.run_here("report")
-    assert [word for word in ("test-login", "clock", "sign") if word not in report] == []
+    report = json.loads(strict.run_here("report", "--json"))["data"]
+
+    assert report["verdict"] == "passes"
+    assert report["tested"] == [{"hsm-type": "hsm2m.medium", "mode": "FIPS"}]
+    assert {"operation": "sign", "key": "EC secp256r1", "count": 1} in report["operations"]
+    assert {"test-login", "clock"} <= {note["row"] for note in report["notes"]}
+    assert "1 sign EC secp256r1" in strict.run_here("report")
     assert Observation("policy-at-once", "admin") not in read_uses(strict.home / "aws")
 
 

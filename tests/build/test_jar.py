@@ -112,8 +112,18 @@ def test_a_missing_jdk_is_reported_in_one_line(tree):
 
 
 def test_a_java_home_without_a_compiler_is_skipped(monkeypatch, tmp_path):
+    monkeypatch.delenv("JAVA_HOME", raising=False)
+    usual = build_jar.find_javac()
+    javac = tmp_path / "bin" / "javac"
+    javac.parent.mkdir()
+    javac.with_name("java").touch(0o755)
+    (tmp_path / "release").write_text('JAVA_VERSION="21.0.1"\n')
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
-    assert tmp_path not in build_jar.find_javac().parents
+
+    assert build_jar.find_javac() == usual
+
+    javac.touch(0o755)
+    assert build_jar.find_javac() == javac
 
 
 def test_an_old_compiler_is_skipped(monkeypatch, tmp_path):

@@ -97,4 +97,10 @@ def test_clusters_are_slots(run_c, server, home, pristine_home, tmp_path):
 
 
 def test_a_named_configuration_file_must_exist(run_c, home):
-    assert "said 0x5" in run_c("digests", *variables(home), f"CLOUDHSM_CONFIG_FILENAME={home}/absent", code=1)
+    """The module must not fall back on the HSM that it finds without the variable."""
+    assert run_c("digests") == ""
+
+    printed = run_c("digests", f"CLOUDHSM_CONFIG_FILENAME={home}/absent", code=1)
+
+    assert "C_Initialize(&locking) said 0x5" in printed
+    assert f"CLOUDHSM_CONFIG_FILENAME names {home}/absent, which does not exist." in printed
