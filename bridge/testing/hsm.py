@@ -94,7 +94,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     @property
     def login_variables(self) -> dict[str, str]:
-        """The crypto user's variables. Java may still call ``login``, unless the file says that production has them."""
+        """The crypto user's variables. Java may still call ``login``, unless a line ``environment-login`` sets them."""
         return {
             "HSM_USER": self.user,
             "HSM_PASSWORD": self.password,

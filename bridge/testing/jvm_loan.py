@@ -1,4 +1,4 @@
-"""Lend the JVM of pytest's process to one test, whoever has started that JVM."""
+"""Give the JVM in pytest's process the HSM of one test, and restore that JVM's providers afterwards."""
 
 from __future__ import annotations
 
@@ -40,7 +40,8 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         """Prepare the loan.
 
         Args:
-            production: names the file and the twin; empty without a file. Tests with the same one share providers.
+            production: names hsmbridge.properties and the twin; empty without that file. Tests with the same value
+                share providers.
             is_marked: whether to replace a provider that the project has registered for the default HSM.
         """
         self._hsm = hsm
@@ -63,7 +64,7 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         self.close()
 
     def close(self) -> None:
-        """Return the JVM to the project. Closing twice is harmless."""
+        """Restore the JVM's state from before the test. Closing twice is harmless."""
         _waiting.clear()
         self._undo.close()
         if self._is_served_by_start():
@@ -124,7 +125,7 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         python.begin(clusters, {hsm.user: hsm.password, **hsm.properties.logins})
         self._undo.callback(python.end)
 
-        # As under JUnit, the file says whether production has the variables.
+        # As under JUnit, hsmbridge.properties says whether production has the variables.
         has_variables = not self._production or hsm.properties.environment_login
         variables = hsm.login_variables if has_variables else {}
         self._java.begin(str(hsm.home), jpype.JClass("java.util.HashMap")(variables))

@@ -59,7 +59,7 @@ _RAN = pytest.StashKey[list[str]]()  # the tests whose own code has run, with or
 _BEGAN = pytest.StashKey[float]()
 _CRASHED = pytest.StashKey[str]()
 _TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
-_FILE = pytest.StashKey[str]()  # the file of the run, to which other programs add too
+_FILE = pytest.StashKey[str]()  # the report's file, to which other programs add too
 _HAS_MARKED = pytest.StashKey[bool]()  # that file waits for this pytest
 _CODE = pytest.StashKey[list[str]]()  # the files that the workers have imported
 _PART: pytest.StashKey[RunReport] = pytest.StashKey()  # this process's part of that file
@@ -108,7 +108,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
-    """Find the file of the run, before a test changes the variables or the current folder."""
+    """Find the report's file, before a test changes the variables or the current folder."""
     session.config.stash[_BEGAN] = time.time()
     file = configured(session.config, "report") or setting("HSMBRIDGE_REPORT")
     session.config.stash[_FILE] = file
@@ -249,7 +249,7 @@ def _explain_failure(report: pytest.TestReport, call: pytest.CallInfo[None], fin
 
 
 def _name_of(item: pytest.Item) -> str:
-    """Return a test's name in the file of the run, which projects with equal names may share."""
+    """Return a test's name in the report's file, which projects with equal names may share."""
     return f"{item.path}::{item.nodeid.partition('::')[2]}"
 
 
@@ -373,7 +373,7 @@ def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
 
     With hsmbridge.properties, the HSM has that file's users and keys, and variables such as HSMBRIDGE_KEYSTORE name its
     files. The library is among them only if a line has ``pkcs11`` in its key, because it takes a process for each
-    test. In pytest's own process, load it by its variable, and not from a path that the file has chosen.
+    test. In pytest's own process, load it by its variable, and not from a path in hsmbridge.properties.
 
     The marker ``cloudhsm`` alone also gives an HSM, unless the test, a fixture or conftest.py sets HSMBRIDGE_HOME.
     That home then applies, needs its own login variables, and is not judged. A home under your own XDG_DATA_HOME or

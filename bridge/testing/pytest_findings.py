@@ -24,7 +24,8 @@ class Policy:
         """Read a file hsmbridge.properties, the ini file and the options; each overrides those before it.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, a blank reason, or a mistake in the file.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, a blank reason, or a mistake in
+                hsmbridge.properties.
         """
         properties = read_properties(file)
         default = properties.fail_on if file else FailOn.NEVER

@@ -1,4 +1,4 @@
-"""The part of the pytest plugin that gives a test its HSM for the marker alone."""
+"""The part of the pytest plugin that gives an HSM to a test that has the marker ``cloudhsm`` and no fixture."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def _chosen_hsm() -> dict[str, str]:
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     """Note the developer's own HSM. This hook runs as the plugin loads, and so before any conftest.py."""
     config: Any = pluginmanager.get_plugin("pytestconfig")
-    # Of these, only the names: one has a password.
+    # Keep only the names of _FOR_OWN_HOME, because CLOUDHSM_PIN has a password.
     config.stash[_OF_TERMINAL] = _chosen_hsm() | {name: "" for name in _FOR_OWN_HOME if name in os.environ}
 
 
@@ -46,7 +46,7 @@ def _of_terminal(config: pytest.Config) -> dict[str, str]:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_configure_node(node: Any) -> None:
-    """Tell it to a worker of pytest-xdist, which inherits the variables that conftest.py has set."""
+    """Pass the terminal's variables to a worker of pytest-xdist, which also inherits those of conftest.py."""
     node.workerinput["cloudhsm_terminal"] = node.config.stash[_OF_TERMINAL]
 
 
@@ -101,7 +101,10 @@ def _chooses_hsm(name: str, value: str) -> bool:
 
 
 def project_variables(request: pytest.FixtureRequest) -> set[str]:
-    """Return the variables that the marker alone leaves to the project, which may have set them for its own home."""
+    """Return the names of the variables to leave as they are, for a test that has the marker and no fixture.
+
+    The project's conftest.py may have set them for a home of its own. Those of the terminal are not among them.
+    """
     if _IS_ALONE not in request.node.stash:
         return set()
     return set(_FOR_OWN_HOME) - _of_terminal(request.config).keys()

@@ -39,13 +39,13 @@ def entries_for(given: Iterable[GivenKey]) -> list[Node]:
 
 
 def without_listed(keys: Sequence[PlannedKey], given: Sequence[GivenKey]) -> list[GivenKey]:
-    """Return the given keys that no listed key with their label, type and size takes."""
+    """Return the keys of key files that match no key of ``key list`` in label, type and size."""
     by_label = _by_label(keys)
     return [key for key in given if not _of_its_size(_named(by_label, key), key)]
 
 
 def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differences: Differences) -> list[PlannedKey]:
-    """Return the keys, with the given values in those of the same label and in their other halves.
+    """Return a twin's keys with the values of key files. A value goes to each key with its label, and to its pair.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if no key of the label has the given type and size, or two files disagree.
@@ -76,7 +76,7 @@ def _by_label(keys: Sequence[PlannedKey]) -> dict[str, list[PlannedKey]]:
 
 
 def _named(by_label: Mapping[str, list[PlannedKey]], key: GivenKey) -> list[PlannedKey]:
-    """Return the keys with a given key's label; public ones only if no others have it."""
+    """Return the twin's keys that have the label of a key file's key; public keys only if no other key has it."""
     for name in key.names:
         labels = [name]
         if name not in by_label:

@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
 
-/** Recognizes an hsmbridge by its CA or by hsmbridge's variables, without connecting to it. */
+/** Recognizes an emulated HSM by its CA or by hsmbridge's variables, without connecting to it. */
 public final class Identification {
 
   private Identification() {}
 
   /**
-   * Returns the home of the test's HSM whose {@code caFile()} a program has, also in a child JVM.
+   * Returns the home of a test's HSM, if a cluster's CA file is that HSM's {@code caFile()}. It
+   * looks only at the path, and so works in a child JVM too.
    */
   public static Optional<Path> testHomeOf(ClusterConfig cluster) {
     return Optional.ofNullable(cluster.hsmCa())

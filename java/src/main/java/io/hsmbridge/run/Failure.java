@@ -21,7 +21,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
 
   /** Where a test declares something. */
   public enum Form {
-    /** The file, which applies under every runner. */
+    /** {@code hsmbridge.properties}, which applies under every runner. */
     FILE(
         "add to " + PropertiesFile.NAME,
         "accept.%s = REASON",
@@ -145,7 +145,8 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   }
 
   /**
-   * Any test can be the first to run the start-up code, so only the file can declare its findings.
+   * Any test can be the first to run the start-up code, so only {@code hsmbridge.properties} can
+   * declare its findings.
    */
   private static String advice(String condition, List<Form> forms, Function<Form, String> line) {
     Form nearest = forms.get(0);

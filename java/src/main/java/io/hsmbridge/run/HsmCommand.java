@@ -95,7 +95,10 @@ public final class HsmCommand {
     }
   }
 
-  /** Has the command read {@code hsmbridge.properties}. That is no use of an HSM. */
+  /**
+   * Asks {@code hsmbridge temporary} to read {@code hsmbridge.properties}. The report does not
+   * count that as a use of an HSM.
+   */
   static Map<String, String> readProperties(Path file) throws IOException {
     try {
       String request = "properties " + Channel.quote(file.toString());
@@ -105,7 +108,10 @@ public final class HsmCommand {
     }
   }
 
-  /** Creates an HSM with options of the command, and returns the answer that describes it. */
+  /**
+   * Creates an HSM with options of {@code hsmbridge temporary}, and returns the answer that
+   * describes it.
+   */
   static Map<String, String> create(List<String> options) throws IOException {
     int process = LIVING.getAsInt();
     Map<String, String> answer =
@@ -135,7 +141,7 @@ public final class HsmCommand {
   /**
    * Adds the observations in an answer of an endpoint to the next check, and to the report.
    *
-   * @throws UncheckedIOException if the command does not answer
+   * @throws UncheckedIOException if {@code hsmbridge temporary} does not answer
    */
   public static void addObservations(Map<String, String> answer) {
     try {

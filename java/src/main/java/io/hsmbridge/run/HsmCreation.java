@@ -18,12 +18,18 @@ final class HsmCreation {
     return create(List.of(options), Switches.NONE);
   }
 
-  /** Creates the HSM of the file. Only this one gets the paths that the file chooses. */
+  /**
+   * Creates the HSM of {@code hsmbridge.properties}. Only this one gets the paths that the file
+   * chooses.
+   */
   static Map<String, String> ofRun(TestProperties file) throws IOException {
     return judged(Shape.DEFAULT.options(), file.shape().switches(), file, true);
   }
 
-  /** Creates an HSM with the users, keys and declarations of the file, in another shape. */
+  /**
+   * Creates an HSM with the users, keys and declarations of {@code hsmbridge.properties}, in
+   * another shape.
+   */
   static Map<String, String> annotated(Shape shape, TestProperties file) throws IOException {
     return judged(shape.options(), shape.switches(), file, false);
   }

@@ -24,7 +24,7 @@ public final class LocalHsm {
     TEMPORARY,
     /** An annotation describes it. */
     ANNOTATED,
-    /** The file describes it. Providers also get it while none is current. */
+    /** {@code hsmbridge.properties} describes it. Providers also get it while no HSM is current. */
     OF_RUN
   }
 
@@ -50,7 +50,10 @@ public final class LocalHsm {
   /** The values that the system properties of its files had before it was current. */
   private Map<String, String> otherFiles;
 
-  /** Wraps the command's answer to the creation of an HSM. A temporary one has no shape. */
+  /**
+   * Wraps the answer of {@code hsmbridge temporary} about a new HSM. A {@code TemporaryHsm} has no
+   * shape.
+   */
   LocalHsm(Kind kind, LoginMode mode, Shape shape, Map<String, String> answer) {
     this.kind = kind;
     this.mode = mode;
@@ -68,7 +71,10 @@ public final class LocalHsm {
     return mode;
   }
 
-  /** Returns the cluster that the file or an annotation has described; null for a temporary HSM. */
+  /**
+   * Returns the cluster that {@code hsmbridge.properties} or an annotation has described; null for
+   * a temporary HSM.
+   */
   public Shape shape() {
     return shape;
   }

@@ -17,8 +17,8 @@ public enum LoginMode {
   }
 
   /**
-   * Returns what applies to all tests: the file, or the defaults. The file needs a process, so ask
-   * only for a test that has an HSM.
+   * Returns what applies to all tests: {@code hsmbridge.properties}, or the defaults. Reading that
+   * file starts a process, so ask only for a test that has an HSM.
    *
    * @throws IllegalStateException if the file cannot be read, or has a mistake
    */

@@ -12,8 +12,8 @@ public final class MachineFiles {
   private MachineFiles() {}
 
   /**
-   * Creates the HSM of the run if the file asks for the machine's files, so that they exist before
-   * any framework reads its configuration.
+   * Creates the HSM of the run if {@code hsmbridge.properties} asks for the machine's files, so
+   * that they exist before any framework reads its configuration.
    *
    * @throws IllegalStateException as {@link OpenHsms#ofRun}
    */

@@ -76,8 +76,8 @@ public final class OpenHsms {
   }
 
   /**
-   * Returns the HSM of the file, which must exist. The first call creates it, and it ends with the
-   * JVM.
+   * Returns the HSM of {@code hsmbridge.properties}, which must exist. The first call creates it,
+   * and it ends with the JVM.
    *
    * @throws IllegalStateException if the file has a mistake, or the HSM cannot be created
    */

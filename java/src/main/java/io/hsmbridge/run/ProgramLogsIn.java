@@ -64,7 +64,10 @@ final class ProgramLogsIn extends TestEnvironment {
     return adviceOnFile(problem, variablesOfFile());
   }
 
-  /** Returns the line of the file that helps, given the variables that the file stands for. */
+  /**
+   * Returns the line of {@code hsmbridge.properties} that helps, given the variables that the file
+   * stands for.
+   */
   static String adviceOnFile(Problem problem, Map<String, String> variables) {
     if (problem == Problem.WRONG_PASSWORD) {
       return LACKS_USER;

@@ -58,13 +58,14 @@ public final class PropertiesFile {
     return FOUND.get() != null;
   }
 
-  /** Returns the name for messages, with the jar if the command reads a copy. */
+  /** Returns the name for messages, with the jar if {@code hsmbridge temporary} reads a copy. */
   static String place() {
     return COPY.get() == null ? NAME : NAME + " (" + FOUND.get() + ")";
   }
 
   /**
-   * Returns the path at which the command can read it; that of a private copy if it is in a jar.
+   * Returns the path for {@code hsmbridge temporary}. If the file is in a jar, it is the path of a
+   * private copy.
    */
   static synchronized Path path() throws IOException {
     Optional<Path> own = pathOf(FOUND.get());

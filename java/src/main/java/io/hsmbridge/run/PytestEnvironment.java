@@ -91,7 +91,8 @@ public final class PytestEnvironment implements Environment {
       return findOutsideHost(wanted.withServers(own), logging);
     }
 
-    // The file says that the test's HSM stands for production's servers, so they are no finding.
+    // hsmbridge.properties says that the test's HSM stands for production's servers, so they are no
+    // finding.
     return Locator.find(hasFile ? wanted.withServers(List.of()) : wanted, logging);
   }
 
@@ -130,7 +131,10 @@ public final class PytestEnvironment implements Environment {
     return steps.add(step);
   }
 
-  /** Without the file, the fixture's provider stays, and the program's shares its session. */
+  /**
+   * Without {@code hsmbridge.properties}, the fixture's provider stays, and the program's shares
+   * its session.
+   */
   @Override
   public Runnable prepareRegistration(String name, boolean mayReplace) {
     boolean stays = hasFixtureProvider && !hasFile && name.equals("CloudHSM");

@@ -19,7 +19,7 @@ public final class RunChecks {
    * @param test the name for findings that have no place
    * @param failOn {@code may-fail}, {@code fails} or {@code never}
    * @param allowed the other HSMs on which the test may work
-   * @throws IllegalStateException if the command does not answer
+   * @throws IllegalStateException if {@code hsmbridge temporary} does not answer
    */
   public static Optional<Failure> check(
       String test, String failOn, LocalHsm own, List<LocalHsm> allowed) {
@@ -44,8 +44,8 @@ public final class RunChecks {
   }
 
   /**
-   * Judges a test as the file says, unless an annotation has it judged. It costs nothing until a
-   * test has used an HSM.
+   * Judges a test as {@code hsmbridge.properties} says, unless an annotation has it judged. It
+   * costs nothing until a test has used an HSM.
    *
    * @throws IllegalStateException as {@link OpenHsms#ofRun} and {@link #check}
    */
@@ -75,7 +75,7 @@ public final class RunChecks {
       return FailedTests.newError(failure.text(), null);
     }
 
-    // The caller may be a test of any framework, and the file applies to all of them.
+    // The caller may be a test of any framework, and hsmbridge.properties applies to all of them.
     Form form = hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS;
     return failure.asError(List.of(form), null);
   }

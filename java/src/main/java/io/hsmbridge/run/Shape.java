@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The cluster and the client that the file or an annotation describes. Tests with equal shapes can
- * share an HSM. An empty value is not named; {@code hsmbridge temporary} checks the others.
+ * The cluster and the client that {@code hsmbridge.properties} or an annotation describes. Tests
+ * with equal shapes can share an HSM. An empty value is not named; {@code hsmbridge temporary}
+ * checks the others.
  *
  * @param asAws the level of the strict mode
  */

@@ -26,7 +26,10 @@ public abstract sealed class TestEnvironment implements Environment
 
   TestEnvironment() {}
 
-  /** Looks for the file, a fixture and a runner. A JVM that has had tests stays one of tests. */
+  /**
+   * Looks for {@code hsmbridge.properties}, a fixture and a runner. Once found, tests count until
+   * the JVM ends.
+   */
   public static void lookForTests() {
     LoginMode mode = LoginMode.ofJvm();
     if (mode == LoginMode.PROGRAM) {
@@ -46,7 +49,7 @@ public abstract sealed class TestEnvironment implements Environment
         mode.equals(LoginMode.PROGRAM.name()) ? new ProgramLogsIn() : new FixtureLogsIn());
   }
 
-  /** Returns whether the file or an annotation has an HSM for new providers. */
+  /** Returns whether {@code hsmbridge.properties} or an annotation has an HSM for new providers. */
   abstract boolean hasTestHsm();
 
   /** Returns whether a registered provider must give up its name for the program's new one. */

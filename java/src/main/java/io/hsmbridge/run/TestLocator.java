@@ -24,7 +24,10 @@ public final class TestLocator {
 
   private TestLocator() {}
 
-  /** Opens a session as {@link Locator#find} does, if the file or an annotation has an HSM. */
+  /**
+   * Opens a session as {@link Locator#find} does, if {@code hsmbridge.properties} or an annotation
+   * has an HSM.
+   */
   static Locator.Result findTestHsm(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     ClusterConfig wanted = Objects.requireNonNullElse(cluster, ClusterConfig.NONE);
@@ -95,7 +98,10 @@ public final class TestLocator {
     }
   }
 
-  /** Returns whether new providers get another HSM than the file or the annotation describes. */
+  /**
+   * Returns whether new providers get another HSM than {@code hsmbridge.properties} or the
+   * annotation describes.
+   */
   public static boolean isBypassed() {
     return Locator.isHosted() || hasChosenAnother();
   }

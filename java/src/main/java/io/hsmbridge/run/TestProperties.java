@@ -32,7 +32,10 @@ public record TestProperties(
 
   private static volatile TestProperties ofFile;
 
-  /** Returns those of the file, which must exist. The first call starts the command. */
+  /**
+   * Returns the settings of {@code hsmbridge.properties}, which must exist. The first call starts
+   * {@code hsmbridge temporary}.
+   */
   static TestProperties ofFile() {
     if (ofFile == null) {
       ofFile = ask();

@@ -1,6 +1,6 @@
 /**
- * The run of tests in this JVM: the command that makes its HSMs, which of them are open, and the
- * environment that leads the program's providers to them.
+ * The run of tests in this JVM: the HSMs that {@code hsmbridge temporary} has made for it, and the
+ * environment that gives them to the program's providers.
  *
  * <p>Internal: it is for {@code io.hsmbridge.testing}, and the modules {@code io.hsmbridge.junit}
  * and {@code io.hsmbridge.testcontainers} of the same release.

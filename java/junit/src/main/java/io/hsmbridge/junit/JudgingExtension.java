@@ -170,7 +170,10 @@ abstract class JudgingExtension
         || thrown.getCause() instanceof NoSuchProviderException;
   }
 
-  /** Returns whether tests have the file's cluster and another, each with its own providers. */
+  /**
+   * Returns whether tests have the cluster of {@code hsmbridge.properties} and another, each with
+   * its own providers.
+   */
   private boolean hasSeveralClusters() {
     return mode == LoginMode.PROGRAM
         && OpenHsms.all().stream().anyMatch(hsm -> hsm.kind() == LocalHsm.Kind.ANNOTATED);

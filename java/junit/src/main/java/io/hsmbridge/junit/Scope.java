@@ -111,7 +111,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
       SpringContexts.beginClass(context.getRequiredTestClass(), settings);
     }
 
-    // Without the file, nobody judges the tests between annotated ones.
+    // Without hsmbridge.properties, nobody judges the tests between annotated ones.
     if (scope.outer.isEmpty() && settings.mode() == LoginMode.FIXTURE) {
       scope.checkHsms("", FailOn.NEVER);
     }

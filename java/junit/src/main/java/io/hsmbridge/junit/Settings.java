@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * What the file and the annotations say about a class or a test.
+ * What {@code hsmbridge.properties} and the annotations say about a class or a test.
  *
  * @param mode that of the JVM
  * @param test the nearest {@link CloudHsmTest}; without one, nothing is undone
@@ -36,7 +36,7 @@ record Settings(
     Map<String, String> accepted,
     Map<String, String> expected) {
 
-  /** Returns those of the file, or else the defaults. */
+  /** Returns the settings of {@code hsmbridge.properties}, or else the defaults. */
   static Settings ofRun(LoginMode mode) {
     TestProperties run = mode.properties();
     return new Settings(
@@ -59,7 +59,8 @@ record Settings(
 
   /** The same for a test and the classes around it, the outermost first. */
   static Optional<Settings> of(LoginMode mode, Collection<? extends AnnotatedElement> elements) {
-    // Reading the file starts a process, which a test without annotations may never need.
+    // Reading hsmbridge.properties starts a process, which a test without annotations may never
+    // need.
     if (elements.stream().noneMatch(Settings::isAnnotated)) {
       return Optional.empty();
     }
@@ -71,7 +72,7 @@ record Settings(
       settings = settings.withDeclarationsOf(element);
     }
 
-    // Without the file, a declaration alone gives a test no HSM.
+    // Without hsmbridge.properties, a declaration alone gives a test no HSM.
     boolean applies =
         mode == LoginMode.PROGRAM ? !settings.equals(ofRun) : settings.test.isPresent();
     return applies ? Optional.of(settings) : Optional.empty();
@@ -86,7 +87,7 @@ record Settings(
   private Settings with(CloudHsmTest annotation) {
     Shape named = shapeOf(annotation);
 
-    // Tests without the file rely on an annotation to replace the one around it.
+    // Tests without hsmbridge.properties rely on an annotation to replace the one around it.
     boolean hasFile = mode == LoginMode.PROGRAM;
     boolean isBare =
         named.equals(Shape.DEFAULT)
@@ -138,7 +139,7 @@ record Settings(
     return test.filter(CloudHsmTest::rollback).isPresent();
   }
 
-  /** Returns whether these describe the HSM of the file. */
+  /** Returns whether these settings describe the HSM of {@code hsmbridge.properties}. */
   boolean describeRunHsm() {
     return mode == LoginMode.PROGRAM && shape.equals(mode.properties().shape());
   }

@@ -32,9 +32,9 @@ import org.springframework.test.context.TestContextBootstrapper;
 
 /**
  * Gives each of Spring's application contexts an HSM that lasts as long as its beans do, unless it
- * has that of the file, which lasts for the whole run. Spring caches a context for all classes with
- * an equal configuration, so that is the key here too: see "Context Caching" in its reference.
- * {@code META-INF/spring.factories} names this class.
+ * has that of {@code hsmbridge.properties}, which lasts for the whole run. Spring caches a context
+ * for all classes with an equal configuration, so that is the key here too: see "Context Caching"
+ * in its reference. {@code META-INF/spring.factories} names this class.
  */
 final class SpringContexts implements ContextCustomizerFactory {
 
@@ -59,7 +59,7 @@ final class SpringContexts implements ContextCustomizerFactory {
     }
   }
 
-  /** Part of each other configuration of a run with the file; all are equal. */
+  /** Part of each other configuration of a run with {@code hsmbridge.properties}; all are equal. */
   private record OnRunHsm(LoginMode mode) implements ContextCustomizer {
     @Override
     public void customizeContext(

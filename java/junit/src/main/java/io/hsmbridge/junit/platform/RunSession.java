@@ -47,7 +47,7 @@ public final class RunSession implements LauncherSessionListener {
       launcher.registerLauncherDiscoveryListeners(
           new Autodetection(), new MissingEngines(failures::add));
     } else {
-      // A project without the file may have had such tests before it got this version.
+      // A project without hsmbridge.properties may have had such tests before it got this version.
       launcher.registerLauncherDiscoveryListeners(new MissingEngines(Console::warn));
     }
 
