@@ -29,6 +29,7 @@ SAMPLE = """class Sample {
 
 NOTHING_TO_RECORD = {
     "HsmCipher.engineGetBlockSize",
+    "HsmCipher.engineGetIV",  # the strict mode never refuses its finding
     "HsmCipher.engineSetMode",  # it answers JCA's search for a service, which getService has recorded
     "HsmKeyStoreSpi.engineGetCertificateAlias",
     "HsmMac.engineGetMacLength",
@@ -37,7 +38,7 @@ NOTHING_TO_RECORD = {
     "HsmSignature.engineGetParameters",
     "SoftwareParameters.engineToString",
 }
-"""The entry methods that cannot fail."""
+"""The entry methods that cannot fail, or whose failure is recorded elsewhere."""
 
 ENTRY_SAMPLE = """abstract class Sample extends java.security.SignatureSpi {
   io.hsmbridge.connection.Failures failures;

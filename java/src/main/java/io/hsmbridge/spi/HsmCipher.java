@@ -36,7 +36,7 @@ import javax.crypto.spec.IvParameterSpec;
 
 /**
  * The common part of all ciphers: what {@code init} has set, which is the mode, the key and the
- * parameters. {@link DataCipher} encrypts data with them, and {@link KeyWrapper} keys.
+ * parameters. {@link DataCipher} encrypts data with them, and {@link KeyWrapper} wraps keys.
  */
 abstract class HsmCipher extends DataCipher {
 
@@ -312,13 +312,8 @@ abstract class HsmCipher extends DataCipher {
 
   @Override
   protected final byte[] engineGetIV() {
-    try {
-      onReadIv();
-      return iv == null ? null : iv.clone();
-    } catch (Exception e) {
-      failures.record("getIV", e);
-      throw e;
-    }
+    onReadIv();
+    return iv == null ? null : iv.clone();
   }
 
   @Override
