@@ -45,11 +45,11 @@ class Made(NamedTuple):
         store = pkcs12.load_pkcs12((self.home / file).read_bytes(), password.encode())
         return {each.certificate.subject.rfc4514_string() for each in store.additional_certs}
 
-    def refuses(self, file: str, password: str) -> bool:
+    def opens_only_with(self, file: str, password: str) -> bool:
         try:
-            self.subjects(file, password)
+            self.subjects(file, "wrong")
         except ValueError:
-            return True
+            return bool(self.subjects(file, password))
         return False
 
 
@@ -85,8 +85,10 @@ EFFECTS = {
         "configure-pkcs11 = --disable-validate-key-at-init",
         lambda made: read_options(made.home, "pkcs11") == {"disable_validate_key_at_init": True},
     ),
-    "keystore_password": Effect("keystore-password = keys", lambda made: made.refuses("keystore.p12", "wrong")),
-    "truststore_password": Effect("truststore-password = trust", lambda made: made.refuses("truststore.p12", "wrong")),
+    "keystore_password": Effect("keystore-password = keys", lambda made: made.opens_only_with("keystore.p12", "keys")),
+    "truststore_password": Effect(
+        "truststore-password = trust", lambda made: made.opens_only_with("truststore.p12", "trust")
+    ),
 }
 
 OF_NO_CLUSTER = {

@@ -43,9 +43,14 @@ def project(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """The working directory, after an upgrade of hsmbridge in its place."""
     with short_folder() as folder:
         unpack(HERE / "project-0.7.0.tar.gz", folder)
+        # env.sh has no quotes around these paths, and the checkout's may need them.
+        installation = folder.with_name("installation")
+        (installation / ".venv").mkdir(parents=True)
+        (installation / ".venv/bin").symlink_to(Path(sys.executable).parent)
+        (installation / "bridge").symlink_to(ROOT / "bridge")
         for file in (folder / "home" / name for name in ("env.sh", "command", "sunpkcs11.cfg")):
-            text = file.read_text().replace("/srv/hsmbridge/.venv/bin", str(Path(sys.executable).parent))
-            file.write_text(text.replace("/srv/hsmbridge", str(ROOT)).replace("/srv/project", str(folder)))
+            text = file.read_text().replace("/srv/hsmbridge", str(installation))
+            file.write_text(text.replace("/srv/project", str(folder)))
 
         monkeypatch.chdir(folder)
         yield folder

@@ -6,11 +6,12 @@
 #define FIRST_SLOT 0x2000000000000001UL
 enum { MAX_SESSIONS = 1024 };
 
-/* The connection of the last request that has failed. Without one, it is the first connection of the first slot. */
+/* What a thread's failed requests have left: the slot and connection of the last one, and whether any had a finding.
+ * If none has failed, it names the first connection of the first slot. */
 typedef struct {
     size_t slot;
     size_t link;
-    bool has_finding; /* the daemon has recorded a finding for any of them */
+    bool has_finding;
 } FailedRequests;
 
 CK_RV open_library(void);

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import java.lang.invoke.MethodHandles;
 import java.security.Provider;
 import java.util.function.Function;
 
@@ -8,9 +9,6 @@ import java.util.function.Function;
  * does not count them among the program's.
  */
 public final class ProviderFactory {
-
-  /** A name, because the class is in a package that this one must not import. */
-  private static final String PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider";
 
   private static volatile Function<Connection, Provider> constructor;
 
@@ -21,9 +19,13 @@ public final class ProviderFactory {
     constructor = ofProvider;
   }
 
-  /** Returns a new provider that has an open connection, and so its login. */
-  public static Provider create(Connection connection) {
-    initialiseProviderClass();
+  /**
+   * Returns a new provider that has an open connection, and so its login.
+   *
+   * @param type the provider's class, which this package must not import
+   */
+  public static Provider create(Class<? extends Provider> type, Connection connection) {
+    initialise(type);
     Environments.choose().beforeNewProvider();
 
     Provider provider = constructor.apply(connection);
@@ -31,12 +33,11 @@ public final class ProviderFactory {
     return provider;
   }
 
-  private static void initialiseProviderClass() {
+  private static void initialise(Class<?> type) {
     try {
-      Class.forName(PROVIDER);
-    } catch (ClassNotFoundException e) {
-      throw new IllegalStateException(
-          "hsmbridge's jar lacks " + PROVIDER + ": get a whole one.", e);
+      MethodHandles.lookup().ensureInitialized(type);
+    } catch (IllegalAccessException e) {
+      throw new IllegalArgumentException(type + " is not public.", e);
     }
   }
 }

@@ -43,7 +43,10 @@ public final class RefusalTexts {
     return textOf(refusal).startsWith("Got unexpected extra argument");
   }
 
-  /** Returns whether either of them is too old for a drill. */
+  /**
+   * Returns whether {@code hsmbridge temporary} or {@code hsmbridge aws control} is too old for a
+   * drill.
+   */
   public static boolean lacksDrill(Exception refusal) {
     return lacksRequest(refusal) || textOf(refusal).startsWith("There is no drill ");
   }
@@ -55,7 +58,10 @@ public final class RefusalTexts {
     return textOf(refusal).startsWith("There is no HSM 'properties'");
   }
 
-  /** Returns whether {@code hsmbridge} is too old for a command. These are click's words too. */
+  /**
+   * Returns whether {@code hsmbridge} lacks a command, as it lacks {@code aws control} before
+   * version 0.5.0. These are click's words too.
+   */
   public static boolean lacksCommand(Exception refusal) {
     return textOf(refusal).contains("No such command");
   }

@@ -53,7 +53,7 @@ public final class HostedProvider {
       connection.useOwnLogin();
     }
 
-    Provider provider = ProviderFactory.create(connection);
+    Provider provider = ProviderFactory.create(CloudHsmProvider.class, connection);
     int position = first ? Security.insertProviderAt(provider, 1) : Security.addProvider(provider);
     if (position < 0) {
       throw new ProviderInitializationException(

@@ -27,8 +27,8 @@ public abstract sealed class TestEnvironment implements Environment
   TestEnvironment() {}
 
   /**
-   * Looks for {@code hsmbridge.properties}, a fixture and a runner. Once found, tests count until
-   * the JVM ends.
+   * Looks for {@code hsmbridge.properties}, a fixture and a runner. Once it has found one, the JVM
+   * stays a test JVM.
    */
   public static void lookForTests() {
     LoginMode mode = LoginMode.ofJvm();

@@ -122,7 +122,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     noteCreation();
   }
 
-  /** Creates one of hsmbridge's own providers, which is no step of the program's start. */
+  /** Creates a provider for the launcher or a fixture. It does not count as the program's. */
   private CloudHsmProvider(Connection connection) {
     super(PROVIDER_NAME, VERSION, INFO);
     this.connection = connection;
