@@ -12,7 +12,9 @@ from testing.pytest_runs import run
 pytestmark = pytest.mark.programs
 
 START = """
-import atexit, jpype, pytest
+import atexit, signal, jpype, pytest
+
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a run in the background of a script ignores it
 
 def start():
     jpype.startJVM("--enable-native-access=ALL-UNNAMED", "-XX:TieredStopAtLevel=1", classpath=["Logins"])
