@@ -51,6 +51,7 @@ def test_the_file_names_this_version(file):
     assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 
+@pytest.mark.smoke
 @needs("mvn")
 def test_the_maven_example_passes_its_tests(tmp_path_factory):
     project = project_of("maven", tmp_path_factory)
@@ -109,6 +110,7 @@ def test_a_call_that_fips_mode_forbids_at_springs_start_fails_the_build(tmp_path
     assert "OrderSigner.java" in finding
 
 
+@pytest.mark.smoke
 @needs("mvn")
 def test_the_gradle_example_is_tested_with_our_jar_and_ships_the_other(tmp_path_factory):
     project = project_of("gradle", tmp_path_factory)

@@ -51,6 +51,11 @@ def other_jdk() -> Path | None:
     return next((home for home in reversed(jdks()) if release(home) != release(find_jdk())), None)
 
 
+def depends_on_jdk(item: pytest.Item) -> bool:
+    """Return whether a test runs on both JDKs, or takes a JDK as a parameter."""
+    return item.nodeid.startswith(_ON_BOTH_JDKS) or _jdk(item) is not None
+
+
 def runs_again_on_other_jdk(item: pytest.Item) -> bool:
     """Return whether ``make test-other-jdk`` repeats a test."""
     return item.nodeid.startswith(_ON_BOTH_JDKS) and _jdk(item) is None

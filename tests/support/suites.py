@@ -2,6 +2,7 @@
 
 import pytest
 
+from support.jdk_choice import depends_on_jdk
 from support.needs import needs_of
 
 _FOLDERS_OF_PROGRAMS = (
@@ -28,6 +29,46 @@ _SHARED_FOLDERS = {
 """The builds that share a folder, where a second worker would only wait: Maven's local repository, and the checkout's
 own build. Other tests need Maven only to fetch their libraries, once."""
 
+FOR_RELEASE = (
+    "tests/aws/clients/",
+    "tests/aws/cloudhsm/test_one_address.py",
+    "tests/aws/console/test_browser.py",
+    "tests/aws/container/test_maven_repository.py",
+    "tests/aws/container/test_remedies.py",
+    "tests/build/test_gradle.py",
+    "tests/cli/commands/test_demo.py",
+    "tests/cli/terminal/test_help_examples.py",
+    "tests/client/test_configure.py",
+    "tests/client/test_engine.py",
+    "tests/client/test_guide_apache.py",
+    "tests/client/test_guide_replication.py",
+    "tests/client/test_mistakes.py",
+    "tests/client/test_mutual_tls.py",
+    "tests/client/test_own_ca.py",
+    "tests/client/test_parallel_configure.py",
+    "tests/client/test_system.py",
+    "tests/client/test_tomcat_guide.py",
+    "tests/docs/test_ci_jobs.py",
+    "tests/docs/test_container_block.py",
+    "tests/docs/test_journey.py",
+    "tests/docs/test_pages.py",
+    "tests/examples/",
+    "tests/junit/test_applications.py",
+    "tests/jvm/test_endings.py",
+    "tests/jvm/test_signals.py",
+    "tests/mutation/",
+    "tests/platforms/",
+    "tests/probe/",
+    "tests/release/",
+    "tests/runtime/",
+    "tests/speed/",
+    "tests/testing/test_one_process.py",
+)
+"""The files and folders whose slow tests wait for ``.ci/run all``. Their quick and smoke tests stay in the gate.
+
+Fill it from ``--file-times``. tests/build/test_suites.py says which folders must never be here.
+"""
+
 _SLOWEST_FIRST = ("soak", "builds", "programs", "smoke", "quick")
 
 
@@ -47,10 +88,19 @@ def suite_of(item: pytest.Item) -> str:
     return "quick"
 
 
+def _waits_for_release(item: pytest.Item, suite: str) -> bool:
+    is_slow = suite in ("programs", "builds")
+    return is_slow and item.nodeid.startswith(FOR_RELEASE) and not item.get_closest_marker("smoke")
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark a test with its suite, for ``-m``, and with the group of tests that one worker runs."""
+    """Give a test the marks by which ``-m`` chooses it, and the group of tests that one worker runs."""
     suite = suite_of(item)
     item.add_marker(suite)
+    if _waits_for_release(item, suite):
+        item.add_marker("for_release")
+    if depends_on_jdk(item):
+        item.add_marker("jdk_dependent")
 
     group, _, _ = item.nodeid.partition("::")
     if suite == "builds":
