@@ -100,7 +100,7 @@ def test_a_named_configuration_file_must_exist(run_c, home):
     """The module must not fall back on the HSM that it finds without the variable."""
     assert run_c("digests") == ""
 
-    printed = run_c("digests", f"CLOUDHSM_CONFIG_FILENAME={home}/absent", code=1)
+    printed = run_c("digests", f"CLOUDHSM_CONFIG_FILENAME={home}/absent", "HSMBRIDGE_PKCS11_LOG=stderr", code=1)
 
     assert "C_Initialize(&locking) said 0x5" in printed
     assert f"CLOUDHSM_CONFIG_FILENAME names {home}/absent, which does not exist." in printed
