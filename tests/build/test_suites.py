@@ -46,11 +46,12 @@ SMOKE_BUILD = """
 def test_smoke_build(): ...
 """
 IN_EACH_GATE = (
+    "tests/aws/container/test_maven_repository.py",
     "tests/aws/test_upgrades.py",
     "tests/contract/",
     "tests/facts/",
-    "tests/junit/test_extension.py",
-    "tests/junit/test_file.py",
+    "tests/junit/",
+    "tests/probe/test_verdicts.py",
     "tests/production/",
     "tests/released/",
     "tests/server/test_released_words.py",

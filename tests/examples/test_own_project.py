@@ -56,6 +56,7 @@ def failed_build(project: Project) -> str:
     return output_of(project.build_as(block("first-test-run")), exit_code=1)
 
 
+@pytest.mark.smoke
 @needs("mvn")
 @pytest.mark.parametrize("build_file", BUILDS)
 def test_the_build_fails_as_the_page_shows(build_file, tmp_path_factory):
@@ -115,6 +116,7 @@ def test_a_surefire_whose_launcher_cannot_fail_the_run_is_refused(tmp_path_facto
     assert "Use version 3 of maven-surefire-plugin." in failed_build(project)
 
 
+@pytest.mark.smoke
 @needs("mvn")
 @pytest.mark.parametrize("surefire", ["3.5.3", "3.6.1"], ids=["new session", "same session"])
 def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(surefire, tmp_path_factory):
