@@ -95,6 +95,11 @@ def draft_folder(path: Path) -> Iterator[Path]:
             raise
 
 
+def draft_beside(folder: Path) -> Path:
+    """Return a path beside a draft folder, for a file that is removed with the folder if their process is killed."""
+    return folder.with_name(f"{folder.name}.file")
+
+
 def _remove_abandoned(draft: Path) -> None:
     """Remove a draft unless it is empty: then its process may be about to lock it.
 
@@ -103,6 +108,7 @@ def _remove_abandoned(draft: Path) -> None:
     """
     if any(draft.iterdir()):
         with _lock_folder(draft):
+            draft_beside(draft).unlink(missing_ok=True)
             shutil.rmtree(draft)
 
 
@@ -135,16 +141,19 @@ def is_alone(descriptor: int) -> bool:
 
 
 @contextmanager
-def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
+def staged_replacement(
+    path: Path, content: bytes, *, private: bool = True, draft: Path | None = None
+) -> Iterator[Callable[[], None]]:
     """Write new content beside a file, and yield a function that puts it in place.
 
     Args:
         private: only the owner may read the file. Otherwise it keeps its mode, or gets the umask's if it is new.
+        draft: where the content waits, in the file's folder.
 
     Raises:
         OSError: if the file cannot be written; the function raises it too.
     """
-    draft = draft_of(path)
+    draft = draft or draft_of(path)
     try:
         try:
             write_new(draft, content, private=private)
@@ -155,7 +164,8 @@ def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> I
         except OSError as error:
             if error.errno not in _ONLY_IN_PLACE or not os.access(path, os.W_OK):
                 raise
-            draft.unlink(missing_ok=True)
+            if draft.exists():  # a read-only mount refuses to remove even a file that is missing
+                draft.unlink()
         yield lambda: _publish(draft, path, content, private=private)
     finally:
         with suppress(OSError):

@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from bridge.store.disk import private_files
-from bridge.store.disk.private_files import draft_folder, replace_file
+from bridge.store.disk.private_files import draft_beside, draft_folder, replace_file
 from support.needs import needs
 
 OLD = b"old"
@@ -72,6 +72,7 @@ def test_only_drafts_of_killed_processes_are_removed(tmp_path):
     for folder in (*others, left):
         folder.mkdir()
         (folder / "file").touch()
+    draft_beside(left).touch()
     with draft_folder(tmp_path / "one") as one:
         assert not left.exists()
         (one / "file").touch()
