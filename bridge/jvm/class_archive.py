@@ -146,7 +146,7 @@ def _dump(jdk: Path, folder: Path) -> None:
     merged = folder / "merged"
     merged.write_bytes(_merged([_default_list(jdk), *_lists_in(folder)]))
 
-    for unfinished in folder.glob("*.draft"):  # of a dump that was killed
+    for unfinished in (*folder.glob("*.draft"), *folder.glob("*.listing")):  # of a dump or a run that was killed
         unfinished.unlink(missing_ok=True)
 
     draft = folder / f"{secrets.token_hex(8)}.draft"

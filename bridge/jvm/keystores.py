@@ -106,6 +106,15 @@ class KeyStoreFile:
             return bytes(self._file.write(_characters(self._password)))
 
 
+def opens(content: bytes, password: str) -> bool:
+    """Return whether a password opens a CloudHSM keystore file. Any password opens a file without one."""
+    try:
+        KeyStoreFile(content, password)
+    except (WrongPassword, ValueError):
+        return False
+    return True
+
+
 def _certificate(der: bytes) -> Any:
     factory = jpype.JClass("java.security.cert.CertificateFactory").getInstance("X.509")
     try:

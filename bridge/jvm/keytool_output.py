@@ -1,119 +1,142 @@
-"""Protect the file that keytool writes: keytool would truncate it even if the disk is full.
+"""Protect the file that keytool writes: keytool would truncate it on a full disk, and undo other commands' changes.
 
 jarsigner writes a new file itself, unless ``-signedjar`` names one, which can be written again.
 """
 
 from __future__ import annotations
 
-import itertools
 import os
-import shutil
-from collections.abc import Sequence
+from contextlib import ExitStack
 from pathlib import Path
+from typing import Any
 
 import jpype
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.jvm.tool_call import OLD_COMMANDS, WRITING_COMMANDS, expand_conf
-from bridge.store.disk.private_files import draft_of, is_device, replace_file
-from bridge.system.files import open_file
+from bridge.jvm.shared_file import SharedFile, changed_meanwhile, shared_file
+from bridge.jvm.tool_call import NO_FILE, WRITING_COMMANDS, ToolCall
+from bridge.store.disk.private_files import is_device
+from bridge.text import MAX_FILE_BYTES, file_bytes
 
-_KEYSTORE_OPTIONS = ("-keystore", "-destkeystore")
-_OUTPUTS = {
-    **dict.fromkeys(WRITING_COMMANDS, _KEYSTORE_OPTIONS),
-    **dict.fromkeys(("-certreq", "-exportcert", "-gencrl"), ("-file",)),
-    "-gencert": ("-outfile",),
+_KEYSTORE = "-keystore"
+_OUTPUT_OPTIONS = {
+    **dict.fromkeys(WRITING_COMMANDS, _KEYSTORE),
+    **dict.fromkeys(("-certreq", "-exportcert", "-gencrl"), "-file"),
+    "-gencert": "-outfile",
 }
-"""The options that name the file that a command writes."""
-_SYSTEM_KEYSTORES = {"-cacerts", "pkcs11", "windows-my", "windows-root", "keychainstore"}
-"""Words that select a keystore without a file option."""
+"""The option that names the file that a command writes."""
 
 
 class KeytoolOutput:
-    """Redirects keytool's output to a draft, which then replaces the file."""
+    """A draft that keytool works on, and that then replaces the file.
 
-    def __init__(self, arguments: Sequence[str]) -> None:
-        """Find the file among the arguments; the JVM must run.
+    Attributes:
+        arguments: keytool's, with the draft in place of the file.
+        has_keystore: whether there is a draft of a keystore, and not of a certificate or the like.
+        before: the content of a keystore file that the draft is based on; None if there is no such file.
+        after: the file's content once it has been replaced.
+    """
+
+    def __init__(self, call: ToolCall, stack: ExitStack) -> None:
+        """Make the draft, if the command writes a file. ``stack`` removes it, and releases the file's lock.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if a draft does not fit on the disk.
         """
-        self.arguments = list(arguments)
-        self._target: Path | None = None
+        self.arguments = list(call.arguments)
+        self.has_keystore = False
+        self.before: bytes | None = None
+        self.after: bytes | None = None
+        self._stack = stack
+        self._file: SharedFile | None = None
 
-        lower = [OLD_COMMANDS.get(word, word) for word in map(str.lower, arguments)]
-        command = next((at for at, word in enumerate(lower) if word in _OUTPUTS), None)
-        if command is None:
+        option = _OUTPUT_OPTIONS.get(call.command, "")
+        self._name = _keystore_file(call) if option == _KEYSTORE else call.options.get(option, "")
+        # keytool reports itself why it cannot write a file.
+        if not self._name or not is_writable(self._name) or is_device(Path(self._name)):
             return
 
-        options = _OUTPUTS[lower[command]]
-        at = max((at for at, word in enumerate(lower[:-1], 1) if word in options), default=None)
-        if at is None:
-            implied = _implied_file(expand_conf("keytool", lower[command], arguments), options)
-            if implied is None:
-                return
-            self.arguments[command + 1 : command + 1] = [options[0], implied]
-            at = command + 2
+        self.has_keystore = option == _KEYSTORE
+        try:
+            self._file = stack.enter_context(shared_file(Path(self._name)))
+            self._draft = self._file.drafts / "draft"
+            self._prepare_draft(self._file)
+        except OSError as error:
+            raise self._write_error(error) from None
+        self.arguments = call.with_value(option, str(self._draft))
 
-        name = self.arguments[at]
-        sources = [source for word, source in zip(lower, arguments[1:], strict=False) if word == "-srckeystore"]
-        # If a keystore is converted in place, keytool keeps a copy itself.
-        if name != "NONE" and os.path.realpath(name) not in map(os.path.realpath, sources) and _can_replace(name):
-            self._create_draft(name, copy=options is _KEYSTORE_OPTIONS)
-            self.arguments[at] = str(self._draft)
+    def _prepare_draft(self, file: SharedFile) -> None:
+        # A tool that fails ends the process at once. The JVM then deletes these, the last one first.
+        for path in (file.drafts, *file.drafts.iterdir(), self._draft):
+            jpype.JClass("java.io.File")(str(path)).deleteOnExit()
+        jpype.JClass("io.hsmbridge.launcher.FileNameReplacer").install(str(self._draft), self._name)
 
-    def _create_draft(self, name: str, *, copy: bool) -> None:
-        # Resolved only for links: the JVM may be unable to read names of folders that the user has not given.
-        self._target = Path(name)
-        if os.path.islink(name):
-            self._target = Path(os.path.realpath(name))
-        self._draft = draft_of(self._target)
-        self._name = name
-        jpype.JClass("java.io.File")(str(self._draft)).deleteOnExit()
-
-        if copy and os.path.exists(self._target):
-            try:
-                os.close(open_file(self._draft, os.O_WRONLY | os.O_CREAT))
-                shutil.copyfile(self._target, self._draft)
-            except OSError as error:
-                raise _write_error(name, error) from None
+        if self.has_keystore:
+            jpype.JClass("io.hsmbridge.spi.KeyStoreMerge").listen(lambda merge: self._merge(file, merge))
+            self.before = _content(file.path)
+        if self.before is not None:
+            self._draft.write_bytes(self.before)
             os.utime(self._draft, (0, 0))  # changes when keytool writes
 
-        jpype.JClass("io.hsmbridge.launcher.FileNameReplacer").install(str(self._draft), name)
+    def _merge(self, file: SharedFile, merge: Any) -> str | None:
+        """Lock the file, and give a CloudHSM keystore the entries of other commands; return why that failed.
+
+        keytool has read all its input by now, and its new key is not yet persistent. So the command can be repeated.
+        """
+        try:
+            self._stack.enter_context(file.lock)
+            newer = _content(file.path)
+        except HsmError as error:
+            return error.message
+        except OSError as error:
+            return self._write_error(error).message
+
+        if newer != self.before and not merge.apply(self.before, newer):
+            return changed_meanwhile(self._name)
+        self.before = newer
+        return None
 
     def publish(self) -> None:
         """Replace the file with the draft, if keytool has written it.
 
         Raises:
-            HsmError: ``FUNCTION_FAILED`` if the file cannot be written. It is then unchanged.
+            HsmError: ``FUNCTION_FAILED`` if the file cannot be written, or is a keystore that another program has
+                changed. It is then unchanged.
         """
-        if self._target is not None and self._draft.exists() and self._draft.stat().st_mtime:
-            content = self._draft.read_bytes()
-            self._draft.unlink()
-            try:
-                replace_file(self._target, content, private=False)
-            except OSError as error:
-                raise _write_error(self._name, error) from None
+        if self._file is None or not self._draft.exists() or not self._draft.stat().st_mtime:
+            return
+
+        content = self._draft.read_bytes()
+        self._draft.unlink()
+        try:
+            with self._file.staged(content, private=False) as put, self._file.lock:
+                if self.has_keystore and _content(self._file.path) != self.before:
+                    raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(self._name))
+                put()
+        except OSError as error:
+            raise self._write_error(error) from None
+        self.after = content
+
+    def _write_error(self, error: OSError) -> HsmError:
+        why = f"{self._name} cannot be written: {error.strerror}. It is unchanged."
+        return HsmError(ReturnCode.FUNCTION_FAILED, why)
 
 
-def _implied_file(words: Sequence[str], options: Sequence[str]) -> str | None:
-    """Return the file that ``-conf`` names, or else the default keystore; None if the command writes no file."""
-    values = [value for word, value in itertools.pairwise(words) if word.lower() in options]
-    if values:
-        return values[-1]
+def is_writable(name: str) -> bool:
+    """Return whether this user can write a file, or create it."""
+    if os.path.exists(name):
+        return os.access(name, os.W_OK)
+    return os.access(os.path.dirname(os.path.realpath(name)), os.W_OK)
 
-    if options is not _KEYSTORE_OPTIONS or _SYSTEM_KEYSTORES.intersection(map(str.lower, words)):
+
+def _keystore_file(call: ToolCall) -> str:
+    """Return the keystore file that needs a draft, if any. Of one that it converts in place, keytool keeps a copy."""
+    if not call.keystores or call.keystore.file == NO_FILE or call.is_in_place:
+        return ""
+    return call.keystore.file
+
+
+def _content(path: Path) -> bytes | None:
+    if not os.path.exists(path):
         return None
-    user_home = jpype.JClass("java.lang.System").getProperty("user.home")
-    return f"{user_home}/.keystore"
-
-
-def _can_replace(name: str) -> bool:
-    """Return whether a file can have a draft; keytool reports other problems itself."""
-    folder = os.path.dirname(os.path.realpath(name))
-    is_writable = os.access(name, os.W_OK) or not os.path.lexists(name)
-    return is_writable and not is_device(Path(name)) and os.access(folder, os.W_OK)
-
-
-def _write_error(name: str, error: OSError) -> HsmError:
-    return HsmError(ReturnCode.FUNCTION_FAILED, f"{name} cannot be written: {error.strerror}. It is unchanged.")
+    return file_bytes(path, MAX_FILE_BYTES)

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import traceback
+from collections.abc import Iterator
 from types import FrameType
 from typing import Any
 
@@ -22,6 +23,7 @@ import jpype.config  # JPype would import it at the end, when there may be too m
 from bridge.engine import HsmError, ReturnCode
 from bridge.system.forks import block_signals_in_forks, on_fork
 from bridge.system.processes import signal_main_thread
+from bridge.system.streams import is_terminal
 
 _FORK_MESSAGE = (
     "A JVM does not survive a fork, and this process was forked from one that has a JVM: start it with "
@@ -98,6 +100,23 @@ def private_value(owner: str, name: str) -> Any:
     field = found.getDeclaredField(name)
     field.setAccessible(True)
     return field.get(None)
+
+
+@contextlib.contextmanager
+def interrupts_in_python() -> Iterator[None]:
+    """Let Ctrl-C raise ``KeyboardInterrupt`` in a block. The JVM would end at once, and leave a prompt without echo."""
+    handler = signal.getsignal(signal.SIGINT)
+    if not is_terminal(sys.stdin) or not callable(handler) or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+
+    kind = jpype.JClass("jdk.internal.misc.Signal")
+    interrupt = kind("INT")
+    with contextlib.ExitStack() as stack:
+        with contextlib.suppress(jpype.JClass("java.lang.IllegalArgumentException")):  # -Xrs has left it to Python
+            stack.callback(kind.handle, interrupt, kind.handle(interrupt, kind.Handler.SIG_DFL))
+        signal.signal(signal.SIGINT, handler)
+        yield
 
 
 def handle_signals() -> None:

@@ -16,7 +16,7 @@ import jpype
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.keystore_advice import NEEDS_KEY, Advice, KeystoreAdviser, When, regular_file_bytes
 from bridge.jvm.keystore_view import KeystoreView
-from bridge.jvm.tool_call import SIGN, ToolCall
+from bridge.jvm.tool_call import GENERATING_COMMANDS, SIGN, ToolCall
 from bridge.jvm.tool_remedies import Remedies
 from bridge.quoting import printable
 
@@ -28,7 +28,7 @@ def warnings_of(call: ToolCall) -> Iterator[str]:
     if not call.keystores or call.keystore.is_cloudhsm:
         return
 
-    if call.command in ("-genkeypair", "-genseckey"):
+    if call.command in GENERATING_COMMANDS:
         yield "This key is made in software, outside the HSM: -storetype CloudHSM makes it inside."
     elif call.tool == "keytool" and not {"-storetype", "-srcstoretype"} & call.options.keys():
         yield "Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM."
@@ -36,29 +36,41 @@ def warnings_of(call: ToolCall) -> Iterator[str]:
         yield f"{printable(call.keystore.file)} is the file of a CloudHSM keystore: add -storetype CloudHSM."
 
 
-def advise(call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
-    """Have advice printed when the tool ends. ``if_unopened`` applies unless it opens a CloudHSM keystore.
+class ToolAdviser:
+    """Has advice printed when the tool ends.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if jarsigner would sign with the stand-in for a key: the signature would be wrong.
+    Attributes:
+        has_opened: whether the tool has read the certificates of a CloudHSM keystore.
     """
-    kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
-    printer = kind()
-    general = list(_from_arguments(call, remedies))
 
-    def add(found: Iterable[Advice]) -> None:
+    def __init__(self, call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
+        """Advise on a call. ``if_unopened`` applies unless it opens a CloudHSM keystore.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if jarsigner would sign with the stand-in for a key, which gives a wrong
+                signature.
+        """
+        self.has_opened = False
+        self._call = call
+        self._remedies = remedies
+        self._kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
+        self._printer = self._kind()
+        self._general = list(_from_arguments(call, remedies))
+
+        self._add([*map(Advice, if_unopened), *self._general])
+        jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(self._on_load)
+
+    def _add(self, found: Iterable[Advice]) -> None:
         for advice in found:
-            printer.add(kind.When.valueOf(advice.when.name), advice.text)
+            self._printer.add(self._kind.When.valueOf(advice.when.name), advice.text)
 
-    def on_load(view: Any) -> None:
-        printer.clear()
+    def _on_load(self, view: Any) -> None:
+        self.has_opened = True
+        self._printer.clear()
         # The tool will meet the same refusal, and report it.
         with suppress(jpype.JClass("io.hsmbridge.engine.HsmException")):
-            add(KeystoreAdviser(call, KeystoreView(view), remedies).advice())
-        add(general)
-
-    add([*map(Advice, if_unopened), *general])
-    jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(on_load)
+            self._add(KeystoreAdviser(self._call, KeystoreView(view), self._remedies).advice())
+        self._add(self._general)
 
 
 def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:

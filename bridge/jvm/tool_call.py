@@ -1,12 +1,16 @@
-"""Read the arguments of keytool and jarsigner as these tools do (the JDK's manual pages of both)."""
+"""Read the arguments of keytool and jarsigner as these tools do. Nothing else in hsmbridge reads them.
+
+The rules are those of ``parseArgs`` in the JDK's ``sun.security.tools.keytool.Main`` and ``jarsigner.Main``. That
+method cannot be called instead: it prints, reads password files, and may end the JVM.
+"""
 
 from __future__ import annotations
 
-import itertools
 import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from functools import cache, cached_property
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import jpype
@@ -15,9 +19,9 @@ SIGN = "-sign"
 """The name that a ``-conf`` file has for jarsigner without ``-verify``."""
 VERIFY = "-verify"
 
+GENERATING_COMMANDS = ("-genkeypair", "-genseckey")
 WRITING_COMMANDS = (
-    "-genkeypair",
-    "-genseckey",
+    *GENERATING_COMMANDS,
     "-importcert",
     "-importpass",
     "-importkeystore",
@@ -30,38 +34,63 @@ WRITING_COMMANDS = (
 )
 """The commands of keytool that write the keystore file."""
 _READING_COMMANDS = ("-list", "-certreq", "-exportcert", "-gencert", "-gencrl")
+_COMMANDS_WITHOUT_KEYSTORE = ("-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-identitydb")
+_COMMANDS = (*WRITING_COMMANDS, *_READING_COMMANDS, *_COMMANDS_WITHOUT_KEYSTORE)
 
-OLD_COMMANDS = {
+_OLD_COMMANDS = {
     "-genkey": "-genkeypair",
     "-import": "-importcert",
     "-importpassword": "-importpass",
     "-export": "-exportcert",
 }
 _SYNONYMS = {
-    **OLD_COMMANDS,
+    **_OLD_COMMANDS,
     "-destkeystore": "-keystore",
     "-deststoretype": "-storetype",
     "-deststorepass": "-storepass",
+    "-destprovidername": "-providername",
     "-destprotected": "-protected",
     "-srcalias": "-alias",
     "-dest": "-destalias",
+    "-provider": "-providerclass",
+    "-h": "-help",
+    "-?": "-help",
 }
 
-HELP = {"-help", "--help", "-h", "-?"}
-_KEYTOOL_FLAGS = {"-v", "-rfc", "-noprompt", "-nowarn", "-trustcacerts", "-cacerts", "-srcprotected"}
-_JARSIGNER_FLAGS = {VERIFY, "-verbose", "-certs", "-revcheck", "-internalsf", "-sectionsonly", "-strict"}
-_FLAGS = {*_KEYTOOL_FLAGS, *_JARSIGNER_FLAGS, *WRITING_COMMANDS, *_READING_COMMANDS, *HELP, "-protected", "-debug"}
-"""The options without a value."""
+_FLAGS = (VERIFY, "-help", "-noprompt", "-cacerts", "-protected", "-srcprotected")
+"""The options without a value that matter to hsmbridge. An unknown option counts as one without a value."""
+_WITH_VALUE = (
+    *("-conf", "-keystore", "-storetype", "-storepass", "-providername", "-alias", "-keypass", "-new", "-sigalg"),
+    *("-srckeystore", "-srcstoretype", "-srcstorepass", "-srcprovidername", "-srckeypass", "-destalias"),
+    *("-destkeypass", "-providerclass", "-addprovider", "-providerarg", "-providerpath", "-file", "-infile"),
+    *("-outfile", "-dname", "-keyalg", "-keysize", "-groupname", "-signer", "-signerkeypass", "-startdate"),
+    *("-validity", "-ext", "-id", "-sslserver", "-jarfile", "-certchain", "-sigfile", "-signedjar", "-digestalg"),
+    *("-tsa", "-tsacert", "-tsapolicyid", "-tsadigestalg", "-altsigner", "-altsignerpath"),
+)
+_NAMES = (*_WITH_VALUE, *_COMMANDS, *_FLAGS, *_SYNONYMS)
 
 NO_FILE = "NONE"
+_TYPES_WITHOUT_FILE = ("PKCS11", "WINDOWS-", "KEYCHAINSTORE")
 
 
 class Keystore(NamedTuple):
-    """A keystore that a tool opens. ``prefix`` begins the names of its options: ``-`` or ``-src``."""
+    """A keystore that a tool opens.
+
+    Attributes:
+        prefix: begins the names of its options: ``-`` or ``-src``.
+        is_selected: whether an option, or the JVM's ``keystore.type``, selects the type CloudHSM.
+        is_probed: whether keytool takes the type from the file instead. It then never finds CloudHSM.
+    """
 
     prefix: str
     file: str
-    is_cloudhsm: bool
+    is_selected: bool
+    is_probed: bool
+
+    @property
+    def is_cloudhsm(self) -> bool:
+        """Whether the tool opens it with the type CloudHSM."""
+        return self.is_selected and not self.is_probed
 
     @property
     def is_missing(self) -> bool:
@@ -77,12 +106,16 @@ class ToolCall:
         command: under its newest name; empty if the tool needs no keystore for it.
         options: the last value of each, by its name in lower case and without a modifier such as ``:env``.
         operands: jarsigner's jar and aliases.
+        arguments: what the tool must get.
+        positions: where the value of an option stands in ``arguments``, unless it comes from a ``-conf`` file.
     """
 
     tool: str
     command: str
     options: Mapping[str, str] = field(repr=False)
     operands: Sequence[str]
+    arguments: Sequence[str] = field(repr=False)
+    positions: Mapping[str, int]
 
     @property
     def alias(self) -> str:
@@ -91,83 +124,164 @@ class ToolCall:
             return self.options.get("-alias", "")
         if self.tool == "keytool":
             return self.options.get("-alias", "mykey")
-        return self.operands[1] if len(self.operands) > 1 else ""
+        return self.operands[-1] if len(self.operands) > 1 else ""
 
-    @property
+    @cached_property
     def keystore(self) -> Keystore:
-        """The keystore of the command; for ``-importkeystore``, the destination."""
-        return self._keystore("-")
+        """The keystore of the command, before the tool has changed it; for ``-importkeystore``, the destination."""
+        keystore = self._keystore("-")
+        if self.is_in_place:
+            return keystore._replace(is_probed=False)
+        return keystore
 
-    @property
+    @cached_property
     def source(self) -> Keystore:
         """The source of ``-importkeystore``."""
         return self._keystore("-src")
 
     @property
+    def is_in_place(self) -> bool:
+        """Whether ``-importkeystore`` converts a file: keytool then begins it anew, and keeps a copy."""
+        if self.command != "-importkeystore":
+            return False
+        return os.path.realpath(self.source.file) == os.path.realpath(self._keystore("-").file)
+
+    @property
     def keystores(self) -> list[Keystore]:
         """All that the command opens."""
-        if self.command == "-importkeystore":
-            return [self.keystore, self.source]
         if not self.command or "-cacerts" in self.options:
             return []
+        if self.command == "-importkeystore":
+            return [self.keystore, self.source]
         if self.command == VERIFY and "-keystore" not in self.options:
             return []
         return [self.keystore]
 
+    def with_value(self, option: str, value: str) -> list[str]:
+        """Return the arguments with another value for an option. keytool warns if it finds an option twice."""
+        if option not in self.positions:
+            return [option, value, *self.arguments]
+
+        arguments = list(self.arguments)
+        arguments[self.positions[option]] = value
+        return arguments
+
     def _keystore(self, prefix: str) -> Keystore:
-        user_home = jpype.JClass("java.lang.System").getProperty("user.home")
-        file = self.options.get(f"{prefix}keystore", f"{user_home}/.keystore")
-        if self.tool == "jarsigner" and file.startswith("file:"):
+        default_type = str(jpype.JClass("java.security.KeyStore").getDefaultType())
+        kind = self.options.get(f"{prefix}storetype", default_type).upper()
+
+        default_file = NO_FILE
+        if not kind.startswith(_TYPES_WITHOUT_FILE):
+            default_file = f"{jpype.JClass('java.lang.System').getProperty('user.home')}{os.sep}.keystore"
+        file = self.options.get(f"{prefix}keystore", default_file)
+        if self.tool == "jarsigner" and file.lower().startswith("file:"):
             from urllib.request import url2pathname  # it loads slowly
 
             file = url2pathname(urlsplit(file).path)
 
-        default_type = str(jpype.JClass("java.security.KeyStore").getDefaultType())
-        kind = self.options.get(f"{prefix}storetype", default_type)
-        return Keystore(prefix, file, kind.lower() == "cloudhsm")
+        has_type = bool({f"{prefix}storetype", f"{prefix}providername"} & self.options.keys())
+        is_probed = self.tool == "keytool" and not has_type and file != NO_FILE and os.path.exists(file)
+        return Keystore(prefix, file, kind == "CLOUDHSM", is_probed)
+
+
+def asks_for_help(arguments: Sequence[str]) -> bool:
+    """Return True for the usual requests for a tool's help, which need neither an HSM nor a JVM in this process."""
+    return not arguments or arguments[0] in ("-help", "--help", "-h", "-?")
 
 
 def read_call(tool: str, arguments: Sequence[str]) -> ToolCall:
-    """Read a tool's own arguments, with those of its ``-conf`` file. The JVM must run."""
-    command = _command(tool, arguments)
-    words = iter(expand_conf(tool, command, arguments))
+    """Read a tool's own arguments, with those of its ``-conf`` file. The JVM must run.
 
-    options = {}
+    If the tool will refuse the arguments, the result is only what they seem to mean.
+    """
+    arguments, from_conf = _read_conf(tool, arguments)
+
+    options: dict[str, str] = {}
+    positions = {}
     operands = []
-    for word in words:
-        name = _option_name(word)
+    command = SIGN if tool == "jarsigner" else ""
+    words = enumerate([*from_conf, *arguments], start=-len(from_conf))
+    for _, word in words:
         if not word.startswith("-"):
             operands.append(word)
-        elif name in _FLAGS:
+            continue
+
+        name = _name(word.partition(":")[0], _NAMES)
+        if name in _WITH_VALUE:
+            position, options[name] = next(words, (-1, ""))
+            if position >= 0:
+                positions[name] = position
+        elif name in _commands_of(tool):
+            command = name
+        elif name:
             options[name] = ""
-        else:
-            options[name] = next(words, "")
-    return ToolCall(tool, command, options, operands)
+
+    if command in _COMMANDS_WITHOUT_KEYSTORE or {"-help", "-version"} & options.keys():
+        command = ""
+    return ToolCall(tool, command, options, operands, arguments, positions)
 
 
-def _option_name(word: str) -> str:
-    name = word.partition(":")[0].lower()
-    return _SYNONYMS.get(name, name)
+def _commands_of(tool: str) -> Sequence[str]:
+    return _COMMANDS if tool == "keytool" else (VERIFY,)
 
 
-def _command(tool: str, arguments: Sequence[str]) -> str:
-    names = [_option_name(word) for word in arguments]
-    if HELP.intersection(names):
-        return ""
-    if tool == "jarsigner":
-        return VERIFY if VERIFY in names else SIGN
-    return next((name for name in names if name in WRITING_COMMANDS + _READING_COMMANDS), "")
+def _read_conf(tool: str, arguments: Sequence[str]) -> tuple[list[str], list[str]]:
+    """Return the arguments for the tool, and those that it will put before them from its ``-conf`` file."""
+    own = list(arguments)
+    position, command = _find_conf(tool, own)
+    if position is None or not command:
+        return own, []
 
-
-def expand_conf(tool: str, command: str, arguments: Sequence[str]) -> list[str]:
-    """Prepend the arguments that a ``-conf`` file has for a command, which is given under its newest name."""
-    files = [value for name, value in itertools.pairwise(arguments) if name.lower() == "-conf"]
-    if not files or not command:
-        return list(arguments)
-
-    old_name = next((old for old, new in OLD_COMMANDS.items() if new == command), None)
+    old_name = next((old for old, new in _OLD_COMMANDS.items() if new == command), None)
     try:
         expand = jpype.JClass("sun.security.tools.KeyStoreUtil").expandArgs
-        return [str(word) for word in expand(tool, files[-1], command, old_name, list(arguments))]
+        from_conf = [str(word) for word in expand(tool, own[position], command, old_name, [])]
     except jpype.JException:
-        return list(arguments)  # the tool reports the error
+        return own, []  # the tool reports the error
+
+    if os.path.isfile(own[position]):
+        return own, from_conf
+
+    # A pipe can be read only once.
+    own[position] = os.devnull
+    return [*from_conf, *own], []
+
+
+def _find_conf(tool: str, arguments: Sequence[str]) -> tuple[int | None, str]:
+    """Return the position of the last ``-conf`` file, and the command whose options the tool takes from it.
+
+    Like the tools, this looks at every word, even at the value of another option.
+    """
+    found = None
+    command = SIGN if tool == "jarsigner" else ""
+    names = ("-conf", *_commands_of(tool), *(_OLD_COMMANDS if tool == "keytool" else ()))
+
+    words = enumerate(arguments)
+    for _, word in words:
+        if tool == "keytool" and not word.startswith("-"):
+            continue
+
+        name = _name(word, names)
+        if name == "-conf":
+            found, _ = next(words, (None, ""))
+        elif name:
+            command = name
+    return found, command
+
+
+def _name(word: str, names: Sequence[str]) -> str:
+    """Return the newest name of the option that a word spells; empty if it is none of the names."""
+    if word not in _NAMES:
+        word = next((name for name in names if _collator().equals(word, name)), "")
+    elif word not in names:
+        word = ""
+    return _SYNONYMS.get(word, word)
+
+
+@cache
+def _collator() -> Any:
+    """Return what the tools compare options with. It ignores case, accents, hyphens and blanks."""
+    kind = jpype.JClass("java.text.Collator")
+    collator = kind.getInstance()
+    collator.setStrength(kind.PRIMARY)
+    return collator

@@ -1,5 +1,8 @@
 """Give keytool and jarsigner the password of a CloudHSM keystore file, where the user gives none.
 
+A tool gets the password whenever that opens the file. Only if standard input is a pipe or a file, and the call may ask
+a question or gives the file its first password, does the tool read the password there.
+
 The tools get only the name of the variable, because ``-debug`` prints their arguments.
 """
 
@@ -8,81 +11,165 @@ from __future__ import annotations
 import os
 import sys
 from dataclasses import dataclass, field
-from pathlib import Path
 
-from bridge.jvm.keystores import KeyStoreFile, WrongPassword
-from bridge.jvm.tool_call import NO_FILE, VERIFY, WRITING_COMMANDS, Keystore, ToolCall
+import jpype
+
+from bridge.jvm.keystore_advice import regular_file_bytes
+from bridge.jvm.keystores import opens
+from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, WRITING_COMMANDS, Keystore, ToolCall
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
 from bridge.system.streams import has_typed_input, is_input_at_end, is_terminal
-from bridge.text import MAX_FILE_BYTES, file_bytes
 
-_WITH_NEW_KEY = ("-genkeypair", "-genseckey", "-importpass")
+_WITH_NEW_KEY = (*GENERATING_COMMANDS, "-importpass")
 """For these, keytool asks for a password of the key, which the HSM has no use for."""
+
+_ANSWERS = {
+    "-genkeypair": "-dname",
+    "-importcert": "-noprompt",
+    "-importkeystore": "-noprompt",
+    "-delete": "-alias",
+    "-changealias": "-destalias",
+    "-keyclone": "-destalias",
+    "-storepasswd": "-new",
+    "-keypasswd": "-new",
+    "-importpass": None,
+}
+"""The commands that may ask a question, and the option that answers it."""
+_INPUT_FILES = {"-importcert": "-file", "-gencert": "-infile"}
+"""The commands that read a certificate or a request from standard input, unless the option names a file."""
+
+_ANY_PASSWORD = "unused"  # noqa: S105 - for a tool that asks, where no password is checked
+
+_PEM = b"-----BEGIN"
+_LONG_SEQUENCES = (b"\x30\x80", b"\x30\x81", b"\x30\x82", b"\x30\x83")  # how DER begins, and no text does
 
 
 @dataclass
 class Supplied:
-    """The arguments to add, and what to tell the user: at once, or if the keystore then does not open."""
+    """The arguments to add, and what to tell the user: at once, or if the keystore then does not open.
+
+    Attributes:
+        is_left_to_input: whether the tool must read a password that hsmbridge has from standard input.
+        is_first: whether that becomes the first password of the file.
+    """
 
     arguments: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     if_unopened: list[str] = field(default_factory=list)
+    is_left_to_input: bool = False
+    is_first: bool = False
 
 
 def supply_passwords(call: ToolCall, origin: str) -> Supplied:
     """Choose the keystores that get the password of ``HSMBRIDGE_KEYSTORE_PASSWORD``; ``origin`` says where that is."""
+    asks_nobody = call.command != VERIFY and not is_terminal(sys.stdin)
+    # A pipe that is still empty counts too: its writer may be slow, or wait for the prompt.
+    is_piped = asks_nobody and not is_input_at_end()
+
     supplied = Supplied()
-    password = os.environ.get(KEYSTORE_PASSWORD)
-    if not password:
-        return supplied
+    if password := os.environ.get(KEYSTORE_PASSWORD):
+        supplied = _supply_variable(call, password, origin, is_piped)
+    elif asks_nobody and _takes_any_password(call):
+        supplied.arguments = ["-storepass", _ANY_PASSWORD]
 
-    for keystore in call.keystores:
-        option = f"{keystore.prefix}storepass"
-        if not keystore.is_cloudhsm or {option, f"{keystore.prefix}protected"} & call.options.keys():
-            continue
-
-        arguments = [f"{option}:env", KEYSTORE_PASSWORD]
-        if call.command in _WITH_NEW_KEY and "-keypass" not in call.options:
-            arguments += ["-keypass:env", KEYSTORE_PASSWORD]
-
-        file = printable(keystore.file)
-        if call.command != VERIFY and _may_get_piped_password():
-            # With an empty pipe, the tool may wait for ever.
-            notes = supplied.if_unopened if has_typed_input() else supplied.notes
-            notes.append(
-                f"{call.tool} reads the password of {file} from standard input, because that is a pipe or a file. "
-                f"To use the password in {origin}, add `{' '.join(arguments)}`."
-            )
-        elif not _accepts(keystore, password):
-            supplied.notes.append(f"{file} could not be read with the password in {origin}, so that is not used.")
-        else:
-            supplied.arguments += arguments
-            if _gets_first_password(call, keystore):
-                supplied.notes.append(f"The password for {file} is the one in {origin}.")
+    asks_for_key = call.command in _WITH_NEW_KEY and call.keystore.is_cloudhsm and "-keypass" not in call.options
+    # That one question would wait for ever, or swallow the lines of a loop.
+    is_only_question = is_piped and "-storepass" in call.options and not _may_ask(call)
+    if asks_for_key and (supplied.arguments or is_only_question):
+        supplied.arguments += ["-keypass", _ANY_PASSWORD]
     return supplied
 
 
-def _may_get_piped_password() -> bool:
-    # A pipe that is still empty counts too: its writer may be slow, or wait for the prompt.
-    return not is_terminal(sys.stdin) and not is_input_at_end()
+def _takes_any_password(call: ToolCall) -> bool:
+    """Return whether a call only reads a keystore that has no password. It would take any line for one."""
+    if not call.keystores or call.command in WRITING_COMMANDS or not call.keystore.is_cloudhsm:
+        return False
+    if not _lacks_password(call, call.keystore) or not _accepts(call.keystore, _ANY_PASSWORD):
+        return False
+    return not _may_bring_password(call, _ANY_PASSWORD, is_first=False)
 
 
-def _gets_first_password(call: ToolCall, keystore: Keystore) -> bool:
+def _supply_variable(call: ToolCall, password: str, origin: str, is_piped: bool) -> Supplied:
+    supplied = Supplied()
+    # Input that is waiting is most likely the password. With an empty pipe, the tool may wait for ever.
+    notes = supplied.if_unopened if is_piped and has_typed_input() else supplied.notes
+
+    lacking = [keystore for keystore in call.keystores if _lacks_password(call, keystore)]
+    opened = [keystore for keystore in lacking if keystore.is_selected and _accepts(keystore, password)]
+    for keystore in lacking:
+        if keystore.is_selected and keystore not in opened:
+            file = printable(keystore.file)
+            notes.append(f"{file} could not be read with the password in {origin}, so that is not used.")
+    if not opened:
+        return supplied
+
+    arguments = [word for keystore in opened for word in (f"{keystore.prefix}storepass:env", KEYSTORE_PASSWORD)]
+    file = printable(opened[0].file)
+    supplied.is_first = call.keystore in opened and _gets_first_password(call)
+    if is_piped and (opened != lacking or _may_bring_password(call, password, supplied.is_first)):
+        supplied.is_left_to_input = True
+        # A file without a password opens whatever the input is.
+        (supplied.notes if supplied.is_first else notes).append(
+            f"{call.tool} reads the password of {file} from standard input, because that is a pipe or a file. "
+            f"To use the password in {origin}, add `{' '.join(arguments)}`."
+        )
+        return supplied
+
+    supplied.arguments = arguments
+    if supplied.is_first:
+        supplied.notes.append(f"The password for {file} is the one in {origin}.")
+    return supplied
+
+
+def _lacks_password(call: ToolCall, keystore: Keystore) -> bool:
+    return not {f"{keystore.prefix}storepass", f"{keystore.prefix}protected"} & call.options.keys()
+
+
+def _may_bring_password(call: ToolCall, password: str, is_first: bool) -> bool:
+    """Return whether standard input may begin with a password that the tool has to read."""
+    if call.command in _INPUT_FILES and _INPUT_FILES[call.command] not in call.options:
+        return _begins_with_password(call.keystore, password)
+    return is_first or _may_ask(call)
+
+
+def _may_ask(call: ToolCall) -> bool:
+    if call.command in _ANSWERS and _ANSWERS[call.command] not in call.options:
+        return True
+
+    # Only in JKS and JCEKS files can a key have a password of its own. Their first byte is not that of DER.
+    is_copy = call.command == "-importkeystore" and "-srckeypass" not in call.options
+    return is_copy and not regular_file_bytes(call.source.file).startswith(b"\x30")
+
+
+def _begins_with_password(keystore: Keystore, password: str) -> bool:
+    """Return whether a password comes before the certificate or request that keytool will wait for anyway."""
+    line = password.encode(errors="surrogateescape")
+    start = _peek(len(line) + len(_PEM))
+    if _accepts(keystore, ""):  # then it accepts any
+        return not start.startswith((_PEM, *_LONG_SEQUENCES))
+    return start.startswith((line + b"\n", line + b"\r\n"))
+
+
+def _peek(count: int) -> bytes:
+    """Wait for the first bytes of standard input, and leave them for the tool."""
+    stream = jpype.JClass("java.lang.System").in_
+    try:
+        stream.mark(count)
+        start = bytes(stream.readNBytes(count))
+        stream.reset()
+    except jpype.JClass("java.io.IOException"):
+        return b""  # the tool reports the error
+    return start
+
+
+def _gets_first_password(call: ToolCall) -> bool:
     """Return whether keytool will write a file that is new, or that has had no password."""
-    is_written = call.command in WRITING_COMMANDS and keystore == call.keystore and keystore.file != NO_FILE
-    return is_written and _accepts(keystore, "")
+    return call.command in WRITING_COMMANDS and call.keystore.file != NO_FILE and _accepts(call.keystore, "")
 
 
 def _accepts(keystore: Keystore, password: str) -> bool:
     """Return whether a keystore opens with a password, or has no file yet."""
     if keystore.file == NO_FILE or keystore.is_missing:
         return True
-    if not os.path.isfile(keystore.file):  # a pipe can be read only once
-        return False
-
-    try:
-        KeyStoreFile(file_bytes(Path(keystore.file), MAX_FILE_BYTES), password)
-    except (WrongPassword, ValueError, OSError):
-        return False
-    return True
+    return opens(regular_file_bytes(keystore.file), password)

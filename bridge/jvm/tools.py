@@ -3,73 +3,42 @@
 from __future__ import annotations
 
 import gc
-import itertools
 import os
 import re
-import shlex
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple, NoReturn
+from typing import NoReturn
 
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
 from bridge.jvm.class_archive import ClassArchive, archive_for
-from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.jdk import NoJdk, find_jdk, program, release
-from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.launcher import call_main, load_main, show
-from bridge.jvm.signals import jpype_shutdown_hook
-from bridge.jvm.tool_advice import advise, warnings_of
-from bridge.jvm.tool_call import HELP, NO_FILE, ToolCall, read_call
-from bridge.jvm.tool_passwords import supply_passwords
-from bridge.jvm.tool_remedies import Remedies
+from bridge.jvm.signals import interrupts_in_python, jpype_shutdown_hook
+from bridge.jvm.tool_call import asks_for_help, read_call
+from bridge.jvm.tool_run import Defaults, ToolRun, warn
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
-from bridge.store.disk.layout import KEYSTORE_PASSWORD
 from bridge.system.processes import become
-from bridge.text import decode_text, file_bytes
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
 _COLLECTOR_OPTION = re.compile(r"-XX:(\+Use\w+GC\b|Flags=|VMOptionsFile=)")
-_GENERATE_COMMANDS = {"-genkeypair", "-genkey", "-genseckey"}
-_NO_KEYSTORE_OPTIONS = HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
-_STORE_TYPES = ("-storetype", "-srcstoretype", "-deststoretype")
+_MAIN_CLASSES = {
+    "keytool": "java.base/sun.security.tools.keytool.Main",
+    "jarsigner": "jdk.jartool/sun.security.tools.jarsigner.Main",
+}
 
 Login = Callable[[], tuple[str, str] | None]
 """Prompts for a crypto user and password; returns None if there is nothing to ask."""
 
-
-class Defaults(NamedTuple):
-    """What the command ``hsmbridge`` adds to a call.
-
-    Attributes:
-        login: for a program that gives none.
-        password_origin: where ``HSMBRIDGE_KEYSTORE_PASSWORD`` has its value from, for messages.
-        program: ``hsmbridge`` with the options that have selected the HSM, for remedies.
-    """
-
-    login: DefaultLogin | None = None
-    password_origin: str = KEYSTORE_PASSWORD
-    program: str = "hsmbridge"
-
-
 _NO_DEFAULTS = Defaults()
-
-
-class _Job(NamedTuple):
-    """A command line, as far as it can be read before the JVM starts."""
-
-    command: Command
-    logs_in: bool
-    rules: Mapping[str, bool] = {}
 
 
 def run(
@@ -83,47 +52,55 @@ def run(
 ) -> NoReturn:
     """Run ``keytool``, ``jarsigner`` or ``java``, and end this process with its exit code.
 
-    keytool generates keys with the first provider that has the algorithm, so ``-storetype CloudHSM`` puts the HSM
-    first. ``daemon`` replaces ``home``: it checks that a daemon applies the rules, and returns its address.
+    ``daemon`` replaces ``home``: it checks that a daemon applies the rules, and returns its address.
     """
-    job = _PARSERS[tool](arguments)
+
+    def connect(rules: Mapping[str, bool], logs_in: bool) -> tuple[Clusters | Address, tuple[str, str] | None]:
+        hsms = daemon(rules) if daemon else _open_clusters(home or default_hsm().home, passphrase)
+        return hsms, login() if logs_in and not defaults.login else None
+
+    command = _parse_java(arguments) if tool == "java" else _parse_tool(tool, arguments)
+    job = None
+    archive = None
     try:
-        if job is None or job.command.informational:
+        if command is None or command.informational:
             # The JDK's own program prints its information, usage or error.
             become(program(find_jdk(), tool), arguments)
 
-        command = job.command
         if command.dry_run:
             _start(command)
+            _take_over(command)
             load_main(command)
             _exit(0)
 
-        hsms: Clusters | Address
-        if daemon:
-            hsms = daemon(job.rules)
+        if tool == "java":
+            # Before the JVM starts, in which the program's agents already run.
+            hsms, credentials = connect({}, logs_in=True)
+            _start(command)
         else:
-            hsms = _open_clusters(home or default_hsm().home, passphrase)
-
-        # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
-        credentials = login() if job.logs_in and not defaults.login else None
-        archive = _start_with_archive(tool, arguments, command)
+            # Only a JVM can read a tool's arguments as the tool does.
+            archive = _start_with_archive(tool, arguments, command)
+            job = ToolRun(read_call(tool, command.arguments), command, defaults)
+            with interrupts_in_python():
+                hsms, credentials = connect(job.rules, job.logs_in)
     except (HsmError, NoJdk) as error:
         _fail(f"hsmbridge: {error}")
 
+    _take_over(command)
     try:
         if credentials:
             _set_credentials(*credentials)
-        is_first = False
-        if tool != "java":
-            is_first = _prepare_tool(read_call(tool, command.arguments), command, defaults)
         default_login = None if _has_login_property() else defaults.login
-        register(hsms, job.rules, first=is_first, replaceable=tool == "java", default_login=default_login)
+        if job:
+            register(hsms, job.rules, first=job.is_hsm_first, default_login=default_login)
+        else:
+            register(hsms, {}, first=False, replaceable=True, default_login=default_login)
 
         # The keys of a large home stay in memory; checking them for garbage would pause the program.
         gc.freeze()
-        code = _call_tool(tool, command)
+        code = job.call() if job else call_main(command)
     except HsmError as error:
-        _warn(str(error))
+        warn(str(error))
         code = 1
 
     if archive and code == 0:
@@ -151,63 +128,20 @@ def _has_login_property() -> bool:
     return any(system.getProperty(name) is not None for name in ("HSM_USER", "HSM_PASSWORD"))
 
 
-def _prepare_tool(call: ToolCall, command: Command, defaults: Defaults) -> bool:
-    """Add passwords and advice to a command, and return whether the HSM must be the first provider."""
-    passwords = supply_passwords(call, defaults.password_origin)
-    command.arguments[:0] = passwords.arguments
-    for note in [*warnings_of(call), *passwords.notes]:
-        _warn(note)
-
-    file = "keys.p12" if call.keystore.file == NO_FILE else call.keystore.file
-    advise(call, Remedies(defaults.program, file), passwords.if_unopened)
-    return call.keystore.is_cloudhsm and call.command in _GENERATE_COMMANDS
-
-
-def _call_tool(tool: str, command: Command) -> int:
-    """Call the main method, and return the default exit code."""
-    if tool == "java":
-        return call_main(command)
-
-    output = KeytoolOutput(command.arguments)
-    command.arguments = output.arguments
-    code = call_main(command)
-    output.publish()
-    return code
-
-
 def _open_clusters(home: Path, passphrase: Passphrase) -> Clusters:
     return Clusters(Cluster(home, passphrase), clusters_from_environment(), beside=default_home())
 
 
-def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
+def _parse_tool(tool: str, arguments: Sequence[str]) -> Command | None:
+    """Return None if the JDK's own program can answer alone."""
     jvm_options, own = _split_jvm_options(arguments)
-    words = {argument.lower() for argument in own}
-    if not own or own[0] in HELP:
+    if asks_for_help(own):
         return None
-
-    rules = {}
-    if _GENERATE_COMMANDS & words:
-        extractable = "-Dhsmbridge.keytool.extractable=true" in jvm_options
-        # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.
-        rules = {"extractable": extractable, "imports": False, "unique_labels": True}
-        _refuse_unwritable(own)
-    with_keystore = not _NO_KEYSTORE_OPTIONS & words
-
-    command = _tool_command("java.base/sun.security.tools.keytool.Main", jvm_options, own)
-    return _Job(command, with_keystore and "cloudhsm" in _named_types(own), rules)
+    return _tool_command(_MAIN_CLASSES[tool], jvm_options, own)
 
 
-def _parse_jarsigner(arguments: Sequence[str]) -> _Job | None:
-    jvm_options, own = _split_jvm_options(arguments)
-    if not own or own[0] in HELP:
-        return None
-    signs = "-verify" not in {argument.lower() for argument in own}
-
-    command = _tool_command("jdk.jartool/sun.security.tools.jarsigner.Main", jvm_options, own)
-    return _Job(command, signs and "cloudhsm" in _named_types(own))
-
-
-def _parse_java(arguments: Sequence[str]) -> _Job | None:
+def _parse_java(arguments: Sequence[str]) -> Command | None:
+    """Return None if the JDK's own program can answer alone."""
     try:
         command = parse(arguments, os.environ)
     except (ValueError, OSError):
@@ -221,11 +155,7 @@ def _parse_java(arguments: Sequence[str]) -> _Job | None:
         print(f"NOTE: Picked up JDK_JAVA_OPTIONS: {preset}", file=sys.stderr, flush=True)
     if command.mode is Mode.MODULE:
         command.options.append(f"-Djdk.module.main={command.program.partition('/')[0]}")
-    return _Job(command, logs_in=True)
-
-
-_PARSERS = {"keytool": _parse_keytool, "jarsigner": _parse_jarsigner, "java": _parse_java}
-"""The parser of each tool; it returns None if the JDK's own program can answer alone."""
+    return command
 
 
 def _tool_command(main_class: str, jvm_options: Sequence[str], arguments: Sequence[str]) -> Command:
@@ -247,19 +177,21 @@ def _tool_command(main_class: str, jvm_options: Sequence[str], arguments: Sequen
     return command
 
 
-def _remove_jpype_hook() -> None:
+def _take_over(command: Command) -> None:
+    """Let the JVM behave as that of ``java``. From here on, only :func:`_exit` may end the process."""
     try:
         jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpype_shutdown_hook())
     except (jpype.JException, jpype.JVMNotRunning):
         # After a signal, the JVM is ending the process already.
         time.sleep(5)
         raise
+    show(command)
 
 
 def _start_with_archive(tool: str, arguments: Sequence[str], command: Command) -> ClassArchive | None:
-    """Start the JVM, and return the archive of its classes. A user's program has its own class path, and gets none."""
+    """Start the JVM, and return the archive of the tool's classes."""
     jvm_options, _ = _split_jvm_options(arguments)
-    archive = None if tool == "java" else archive_for(tool, find_jdk(), jvm_options)
+    archive = archive_for(tool, find_jdk(), jvm_options)
     if archive is None:
         _start(command)
         return None
@@ -296,9 +228,6 @@ def _start(command: Command) -> None:
             "Error: A fatal exception has occurred. Program will exit."
         )
 
-    _remove_jpype_hook()
-    show(command)
-
 
 def _add_provider_module(options: list[str]) -> None:
     """Add the jar to the module path, if there is one: the program's module may require the provider's."""
@@ -330,56 +259,6 @@ def _split_jvm_options(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
     jvm_options = [argument.removeprefix("-J") for argument in arguments if argument.startswith("-J")]
     own = [argument for argument in arguments if not argument.startswith("-J")]
     return jvm_options, own
-
-
-def _named_types(arguments: Sequence[str]) -> list[str]:
-    """Return the keystore types, in lower case, that the arguments and their ``-conf`` file name."""
-    words = []
-    for file in _values(arguments, "-conf"):
-        words += _conf_words(Path(file))
-    words += arguments
-
-    return [value.lower() for option in _STORE_TYPES for value in _values(words, option)]
-
-
-def _warn(text: str) -> None:
-    with suppress(OSError):  # the tool ignores a closed stream too
-        print(f"hsmbridge: {text}", file=sys.stderr, flush=True)
-
-
-def _conf_words(file: Path) -> list[str]:
-    """Return the words of a file of default options (keytool's ``-conf``)."""
-    try:
-        return shlex.split(decode_text(file_bytes(file)).replace("=", " "))
-    except (OSError, ValueError):
-        return []
-
-
-def _values(arguments: Sequence[str], option: str) -> list[str]:
-    return [value for name, value in itertools.pairwise(arguments) if name.lower() == option]
-
-
-def _keystore_name(arguments: Sequence[str]) -> str | None:
-    """Return the value of the last ``-keystore``, if there is one."""
-    return next(reversed(_values(arguments, "-keystore")), None)
-
-
-def _refuse_unwritable(arguments: Sequence[str]) -> None:
-    """Refuse a keystore file that cannot be written, before a key is made for it; the message is keytool's."""
-    name = _keystore_name(arguments)
-    if name is None or name == "NONE":
-        return
-
-    folder = os.path.dirname(os.path.abspath(name))
-    written = name if os.path.exists(name) else folder
-    if os.access(written, os.W_OK):
-        return
-
-    reason = "No such file or directory"
-    if os.path.isdir(folder):
-        reason = "Permission denied"
-    print(f"keytool error: java.io.FileNotFoundException: {name} ({reason})")
-    raise SystemExit(1)
 
 
 def _fail(message: str) -> NoReturn:

@@ -31,6 +31,7 @@ def test_the_tools_ask_nothing_and_print_no_password_even_with_debug(kept, home)
     generated = kept.keytool(*EC_PAIR, *FILE, "-debug")
     assert f"hsmbridge: The password for keys.p12 is the one in {home}/env.sh." in generated
     assert "Enter" not in generated
+    assert "Warning: keys.p12" not in generated
 
     assert kept.jarsigner(*FILE, kept.make_jar(), "new").startswith("jar signed.")
     assert "jar verified." in kept.jarsigner("-verify", "-strict", *FILE, "app.jar", "new")
@@ -38,14 +39,16 @@ def test_the_tools_ask_nothing_and_print_no_password_even_with_debug(kept, home)
 
 
 @pytest.mark.parametrize("way", ["option", "conf", "variable", "pipe"])
-def test_a_given_password_of_the_file_wins(kept, way):
+def test_a_given_password_of_the_file_wins_with_a_warning(kept, way):
     (kept.folder / "conf").write_text(f"keytool.genkey = -storepass {OTHER}")
     options = {"option": ("-STOREPASS", OTHER), "conf": ("-conf", "conf")}.get(way, ())
     tools = kept.changed(HSMBRIDGE_KEYSTORE_PASSWORD=OTHER if way == "variable" else None)
 
     output = tools.keytool(*EC_PAIR, *FILE, *options, answers=f"{OTHER}\n{OTHER}\n\n" if way == "pipe" else "")
 
-    assert "standard input" not in output
+    assert ("standard input" in output) == (way == "pipe")
+    assert ("keys.p12 has the password in HSMBRIDGE_KEYSTORE_PASSWORD" in output) == (way == "variable")
+    assert "env.sh" in output.splitlines()[-1].partition("hsmbridge: Warning: ")[2]
     assert "1 entry" in kept.stock("keytool", "-list", "-keystore", "keys.p12", "-storepass", OTHER)
 
 
@@ -74,16 +77,6 @@ def test_a_file_without_a_password_never_gets_the_kept_one_in_silence(kept, auth
 
     assert ("The password for open.p12 is the one in" in output) == bool(password)
     assert "2 entries" in kept.stock("keytool", "-list", "-keystore", "open.p12", "-storepass", password)
-
-
-def test_a_pipe_with_other_data_gets_a_remedy_that_works(kept, authority):
-    kept.make_signer(authority)
-    command = ("-importcert", "-noprompt", "-alias", "again", *FILE)
-    certificate = authority.certificate.read_text()
-
-    remedy = kept.keytool(*command, answers=certificate, code=1).split("`")[1]
-
-    assert "Certificate was added" in kept.keytool(*command, *remedy.split(), answers=certificate)
 
 
 def test_a_slow_pipe_is_waited_for_with_a_note(kept):

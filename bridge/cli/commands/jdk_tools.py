@@ -30,11 +30,11 @@ from bridge.typing_override import override
 if TYPE_CHECKING:
     from bridge.cli.session.login import Credentials
     from bridge.engine import Session
-    from bridge.jvm.tools import Defaults
+    from bridge.jvm.tool_run import Defaults
 
 _PASSWORDS = (
-    "Unless an option or a pipe gives one, the password of a CloudHSM keystore file comes from "
-    "HSMBRIDGE_KEYSTORE_PASSWORD, or else from the login that `hsmbridge init` has kept."
+    "Unless an option gives one, the password of a CloudHSM keystore file comes from HSMBRIDGE_KEYSTORE_PASSWORD, "
+    "or else from the login that `hsmbridge init` has kept."
 )
 
 
@@ -93,23 +93,28 @@ def _defaults(tool: str, home: Path) -> Defaults:
     from bridge.cli.session.login_file import kept_login
     from bridge.engine import Role
     from bridge.jvm.default_login import DefaultLogin
-    from bridge.jvm.tools import Defaults
+    from bridge.jvm.kept_password import KeptPassword
+    from bridge.jvm.tool_run import Defaults
     from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN, options_for_hsm
 
     login = None
     if credentials := kept_credentials(Role.CRYPTO_USER, home):
         login = DefaultLogin(home, partial(_log_in, tool, credentials))
 
-    origin = KEYSTORE_PASSWORD
+    kept = None
     # A user's program would pass its environment on to other programs, so only the tools get the variable.
-    if tool != "java" and not os.environ.get(KEYSTORE_PASSWORD) and (kept := kept_login(home).get(KEYSTORE_PASSWORD)):
-        os.environ[KEYSTORE_PASSWORD] = kept
-        origin = printable(home / LOGIN)
+    if tool != "java" and (password := kept_login(home).get(KEYSTORE_PASSWORD)):
+        kept = KeptPassword(password, home / LOGIN)
+
+    origin = KEYSTORE_PASSWORD
+    if kept and not os.environ.get(KEYSTORE_PASSWORD):
+        os.environ[KEYSTORE_PASSWORD] = kept.value
+        origin = printable(kept.login)
 
     program = "hsmbridge"
     if has_home_option() or named_cluster():
         program += options_for_hsm(home)
-    return Defaults(login, origin, program)
+    return Defaults(login, origin, program, kept)
 
 
 def _log_in(tool: str, credentials: Credentials, session: Session) -> bool:
@@ -166,7 +171,7 @@ keytool = JdkTool(
     f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
 alias. The keystore file holds their certificates.
 
-{_PASSWORDS}
+{_PASSWORDS} A call that may ask a question, or gives the file its first password, reads it from a pipe if there is one.
 
 Example:
 {indent(FIRST_KEY, "  ")}""",

@@ -16,18 +16,17 @@ from bridge.cli.session.file_passwords import AskedPasswords
 from bridge.cli.session.login_file import kept_login
 from bridge.cli.session.prompts import ask_secret
 from bridge.cli.terminal import files
-from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.importing.entries import Source
 from bridge.importing.passwords import Passwords
 from bridge.importing.reading import read
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN
-from bridge.store.disk.private_files import staged_replacement
 from bridge.system.streams import is_terminal
 from bridge.text import MAX_FILE_BYTES, strip_bom_and_newline
 
 if TYPE_CHECKING:
+    from bridge.jvm.kept_password import KeptPassword
     from bridge.jvm.keystores import KeyStoreFile
 
 _MIN_PASSWORD_LENGTH = 6  # as keytool requires
@@ -54,7 +53,8 @@ def stage_certificates(
         yield lambda: None
         return
 
-    target = Path(os.path.realpath(path))
+    from bridge.jvm.shared_file import changed_meanwhile, shared_file  # JPype is slow to load
+
     before = _content(path)
     try:
         content = _merge(path, _load(path, before, home), source, replace)
@@ -63,16 +63,28 @@ def stage_certificates(
 
     with ExitStack() as stack:
         with _report_write_errors(path):
-            put = stack.enter_context(staged_replacement(target, content))
+            file = stack.enter_context(shared_file(path))
+            put = stack.enter_context(file.staged(content, private=True))
 
         def publish() -> None:
-            with InterProcessLock(target.parent), _report_write_errors(path):
+            with file.lock, _report_write_errors(path):
                 if _content(path) != before:
-                    why = f"Another program has changed {path} meanwhile: repeat the command. Nothing was changed."
-                    raise HsmError(ReturnCode.FUNCTION_FAILED, why)
+                    raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(path))
                 put()
 
+            kept = _kept_password(home)
+            if kept and (warning := kept.warning(path, before, content)):
+                click.echo(f"hsmbridge: {warning}", err=True)
+
         yield publish
+
+
+def _kept_password(home: Path | None) -> KeptPassword | None:
+    """Return the password for keystore files that a local home keeps."""
+    from bridge.jvm.kept_password import KeptPassword
+
+    value = kept_login(home).get(KEYSTORE_PASSWORD)
+    return KeptPassword(value, home / LOGIN) if home and value else None
 
 
 def _content(path: Path) -> bytes | None:

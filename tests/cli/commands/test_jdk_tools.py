@@ -1,8 +1,12 @@
 """``hsmbridge keytool``, ``jarsigner`` and ``java``: what reaches the tool."""
 
+import os
+import pty
 import shutil
+import signal
 import subprocess
 import sys
+import termios
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import NoReturn
@@ -11,9 +15,11 @@ import pytest
 
 import bridge.jvm
 from bridge.engine import Role
+from support import forking
 from support.cli.command import ADMIN, ALICE, clean_environment, process, run
 from support.cli.pseudo_terminal import converse
 from support.short_lived import QUICK_START, compile_java_once
+from support.waiting import PATIENCE, until
 
 pytestmark = pytest.mark.programs
 
@@ -60,6 +66,29 @@ def test_aborted_passphrase_prompt_is_not_a_jvm_error(tmp_path):
     assert code == 1
     assert "Aborted!" in shown
     assert "Java Virtual Machine" not in shown
+
+
+def test_ctrl_c_at_the_login_prompt_leaves_the_terminal_with_echo(home):
+    terminal, theirs = pty.openpty()
+    # A background job of a shell would inherit that it ignores the signal.
+    handler = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)"
+    program = f"{handler}; import runpy; runpy.run_module('bridge.cli', run_name='__main__')"
+    environment = clean_environment(home, {"HSM_USER": "alice"})
+    process = forking.start(["-c", program, *LISTING], environment, stdin=theirs, stdout=theirs, stderr=theirs)
+
+    def has_echo():
+        return bool(termios.tcgetattr(theirs)[3] & termios.ECHO)
+
+    try:
+        until(lambda: not has_echo(), "the prompt for the password")
+        process.send_signal(signal.SIGINT)
+        assert process.wait(PATIENCE) == 1
+        assert has_echo()
+        assert b"Aborted!" in os.read(terminal, 4096)
+    finally:
+        process.kill()
+        os.close(terminal)
+        os.close(theirs)
 
 
 @pytest.fixture(scope="module")
