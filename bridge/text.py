@@ -75,7 +75,7 @@ def decode_text(data: bytes) -> str:
         ValueError: if it is not such a text. The message is a clause for the user.
     """
     try:
-        return data.decode(_detect_encoding(data)).removeprefix("\ufeff")
+        return data.decode(detect_encoding(data)).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
         raise ValueError(
             f"it is not text in UTF-8 (byte 0x{data[error.start]:02x} at {error.start}): save it as UTF-8"
@@ -91,7 +91,7 @@ def lines(stream: BinaryIO) -> Iterator[str]:
     text = ""
     while data := stream.readline(_MIB):
         if decoder is None:
-            decoder = codecs.getincrementaldecoder(_detect_encoding(data))("replace")
+            decoder = codecs.getincrementaldecoder(detect_encoding(data))("replace")
         text += decoder.decode(data)
 
         *whole, text = text.removeprefix("\ufeff").split("\n")
@@ -148,7 +148,8 @@ def words(line: str, shell: Shell = POSIX) -> list[str]:
     return result
 
 
-def _detect_encoding(data: bytes) -> str:
+def detect_encoding(data: bytes) -> str:
+    """Return the encoding of a text. Decoding with it keeps a byte-order mark, as the first character."""
     for mark, name in _MARKS:
         if data.startswith(mark):
             return name

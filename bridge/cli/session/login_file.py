@@ -2,23 +2,25 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import re
-import shlex
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 
 import click
 
+from bridge.cli.session.login_lines import BOM, REFUSED, Line, lines_that_count, obstacle_to, parse_lines, variables_in
 from bridge.cli.terminal.files import read
-from bridge.engine import HsmError, Role
+from bridge.engine import HsmError, ReturnCode, Role
 from bridge.locate.rules import RULES
 from bridge.quoting import printable
 from bridge.store.disk.layout import LOGIN
 from bridge.store.disk.private_files import replace_file, write_new
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
-from bridge.text import decode_text, file_bytes, path_setting, setting, strip_bom_and_newline
+from bridge.text import decode_text, detect_encoding, file_bytes, path_setting, setting, strip_bom_and_newline
 
 ADMIN_PASSWORD = "HSMBRIDGE_ADMIN_PASSWORD"  # noqa: S105 - the name of a variable
 USER = "HSM_USER"
@@ -28,13 +30,54 @@ LOGIN_VARIABLES = (ADMIN_PASSWORD, USER, PASSWORD)
 
 PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
-_LINE_END = r"(?=[ \t]*$|[ \t]+#)"
-_VALUE = rf"""((?:'[^']*'|"[^"]*"|[^\s'"])*){_LINE_END}"""
-"""The quoted value after ``export NAME=``."""
-_LITERAL = rf"""(?:'[^']*'|"[^"$`]*"|[^\s'"$`;])*{_LINE_END}"""
-"""Such a value without variables and commands."""
-_UNLESS_SET = r"\[ -n \S+ \] \|\| "
-"""What :meth:`Shell.export_default` puts before that."""
+
+@dataclass(frozen=True)
+class _Saved:
+    """The text of a saved login, with its byte-order mark and line ends, so that a change keeps all the rest."""
+
+    text: str = field(repr=False)
+    encoding: str = "utf-8"
+
+    @property
+    def lines(self) -> list[Line]:
+        return parse_lines(self.text)
+
+    @property
+    def variables(self) -> dict[str, str]:
+        lines = self.lines
+        return variables_in(lines, defaults=True) | variables_in(lines, defaults=False)
+
+
+def _load(file: Path) -> _Saved:
+    """Read a saved login; a missing file counts as empty.
+
+    Raises:
+        OSError: if it cannot be read, or is not text.
+    """
+    if not file.exists():
+        return _Saved("")
+
+    content = file_bytes(file)
+    encoding = detect_encoding(content)
+    try:
+        return _Saved(content.decode(encoding, "surrogateescape"), encoding)
+    except UnicodeError:
+        raise OSError(errno.EILSEQ, "it is not text in UTF-8") from None
+
+
+def _store(file: Path, text: str, encoding: str) -> None:
+    """Replace a saved login, and its copy for PowerShell.
+
+    Raises:
+        OSError: if it cannot be written, or its encoding lacks a character.
+    """
+    try:
+        content = text.encode(encoding, "surrogateescape")
+    except UnicodeError:
+        raise OSError(errno.EILSEQ, "it is not text in UTF-8") from None
+
+    replace_file(file, content)
+    _update_powershell(file)
 
 
 def write_login(path: Path, variables: Mapping[str, str], defaults: Mapping[str, str] | None = None) -> None:
@@ -62,32 +105,26 @@ def _update_powershell(file: Path) -> None:
     """Copy a saved login for PowerShell, on Windows and in a home that was made there."""
     copy = POWERSHELL.script(file)
     if SHELL is POWERSHELL or copy.exists():
-        text = _text(file)
-        replace_file(copy, _script(POWERSHELL, _exports(text), _exports(text, _UNLESS_SET)))
+        lines = _load(file).lines
+        replace_file(copy, _script(POWERSHELL, variables_in(lines, defaults=False), variables_in(lines, defaults=True)))
 
 
 def read_login(path: Path) -> dict[str, str]:
-    """Return the variables that :func:`write_login` wrote; none if there is no such file."""
-    return _variables(_text(path))
+    """Return the variables of a saved login, except those that only a shell can compute, as with ``$(…)``.
 
+    There are none if there is no such file.
 
-def _text(path: Path) -> str:
-    if not path.exists():
-        return ""
-    return read(path).decode("utf-8", "surrogateescape")
-
-
-def _variables(text: str) -> dict[str, str]:
-    return _exports(text, _UNLESS_SET) | _exports(text)
-
-
-def _exports(text: str, condition: str = "") -> dict[str, str]:
-    found = re.findall(rf"^{condition}export (\w+)={_VALUE}", text, re.MULTILINE)
-    return {name: "".join(shlex.split(value)) for name, value in found}
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it cannot be read.
+    """
+    try:
+        return _load(path).variables
+    except OSError as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be read: {error.strerror}.") from None
 
 
 def kept_login(home: Path | None) -> dict[str, str]:
-    """Return the variables that a local home keeps, except those that only a shell can compute, as with ``$(…)``.
+    """Return the variables that a local home keeps, as :func:`read_login` does.
 
     There are none if the file cannot be read, so that commands ask instead.
     """
@@ -95,13 +132,45 @@ def kept_login(home: Path | None) -> dict[str, str]:
         return {}
 
     try:
-        text = _text(home / LOGIN)
-        variables = _variables(text)
-    except (HsmError, OSError, ValueError):
+        return read_login(home / LOGIN)
+    except HsmError:
         return {}
 
-    computed = re.findall(rf"^(?:{_UNLESS_SET})?export (\w+)=(?!{_LITERAL})", text, re.MULTILINE)
-    return {name: value for name, value in variables.items() if name not in computed}
+
+def unusable_lines(home: Path, names: Iterable[str]) -> list[str]:
+    """Return a message for each of these variables that a home's saved login has a line for, but no value.
+
+    It names the file, the line and a remedy, and never a value. A file that cannot be read gets one message.
+    """
+    file = home / LOGIN
+    try:
+        lines = _load(file).lines
+    except OSError as error:
+        return [f"The kept login in {printable(file)} cannot be read: {error.strerror}."]
+
+    messages = []
+    for name in names:
+        if obstacle := obstacle_to(lines, name):
+            line, why = obstacle
+            messages.append(f"{name} in line {line.number} of {printable(file)} cannot be used: {why}")
+    return messages
+
+
+def how_to_load(home: Path) -> str:
+    """Return the advice to load a home's saved login into the user's shell; empty if it has none."""
+    script = SHELL.script(home / LOGIN)
+    if not script.is_file():
+        return ""
+
+    advice = f"`{SHELL.read_script(script)}` sets the login that was kept for this HSM."
+    with suppress(OSError):  # the shell names that error itself
+        if SHELL is POSIX and _confuses_shells(_load(script)):
+            advice += " First save that file in UTF-8, with LF line ends and no BOM: a shell misreads CRLF and a BOM."
+    return advice
+
+
+def _confuses_shells(saved: _Saved) -> bool:
+    return saved.encoding != "utf-8" or saved.text.startswith(BOM) or any(line.has_crlf for line in saved.lines)
 
 
 def first_login(home: Path | None = None) -> dict[str, str]:
@@ -128,9 +197,9 @@ def first_login(home: Path | None = None) -> dict[str, str]:
 def disable_password(file: Path, variable: str) -> None:
     """Rename the variable of a refused password in a saved login, so that it cannot lock the account."""
     with suppress(OSError):
-        content = file.read_bytes().replace(f"export {variable}=".encode(), f"REFUSED_{variable}=".encode())
-        replace_file(file, content)
-        _update_powershell(file)
+        saved = _load(file)
+        # Also where the line does not count: a shell may run it, and it might count once the others are disabled.
+        _store(file, re.sub(rf"export[ \t]+(?={variable}=)", REFUSED, saved.text), saved.encoding)
 
 
 def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> None:
@@ -143,31 +212,54 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
 
     variable = PASSWORD_VARIABLES.get(role, PASSWORD)
     try:
-        old = file_bytes(file).decode("utf-8", "surrogateescape")
+        saved = _load(file)
         if role is Role.ADMIN:
             user = "admin"
         else:
-            user = read_login(file).get(USER, "")
+            user = saved.variables.get(USER, "")
         if user.lower() != name.lower():
             return
 
-        line = POSIX.export(variable, password.decode("utf-8", "surrogateescape"))
-        new = re.sub(f"^(?:export |REFUSED_){variable}={_VALUE}", lambda _: line, old, flags=re.MULTILINE)
-        if new == old:
+        new = _with_value(saved, variable, password.decode("utf-8", "surrogateescape"))
+        if new is None:
+            if any(line.name == variable for line in saved.lines):
+                _warn_of_old_password(file, variable, "hsmbridge cannot tell which line to change")
             return
-        replace_file(file, new.encode("utf-8", "surrogateescape"))
-        _update_powershell(file)
+        if new == saved.text:
+            return
+        _store(file, new, saved.encoding)
     except OSError as error:
-        click.echo(
-            f"hsmbridge: {printable(file)} may still have the old password, since it cannot be changed "
-            f"({error.strerror}). Change {variable} there yourself.",
-            err=True,
-        )
+        _warn_of_old_password(file, variable, f"it cannot be changed ({error.strerror})")
         return
 
     click.echo(
         f"hsmbridge: {printable(file)} has the new password now. "
         f"Terminals that have the old one get it with `{SHELL.read_script(file)}`.",
+        err=True,
+    )
+
+
+def _with_value(saved: _Saved, variable: str, value: str) -> str | None:
+    """Return the text with a new value in the lines that count, or else in the refused ones; None if that fails."""
+    lines = lines_that_count(saved.lines, variable) or lines_that_count(saved.lines, variable, refused=True)
+    if not any(line.span for line in lines):
+        return None
+
+    text = saved.text
+    for line in reversed(lines):
+        if line.span:
+            assignment = POSIX.export(variable, value)
+            if line.has_crlf:
+                assignment = assignment.replace("\n", "\r\n")
+            start, end = line.span
+            text = text[:start] + assignment + text[end:]
+    return text
+
+
+def _warn_of_old_password(file: Path, variable: str, cause: str) -> None:
+    click.echo(
+        f"hsmbridge: {printable(file)} may still have the old password, since {cause}. "
+        f"Change {variable} there yourself.",
         err=True,
     )
 

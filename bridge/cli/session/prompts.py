@@ -11,12 +11,19 @@ from typing import Any
 
 import click
 
-from bridge.cli.session.login_file import LOGIN_VARIABLES, PASSPHRASE, kept_login
+from bridge.cli.session.login_file import (
+    LOGIN_VARIABLES,
+    PASSPHRASE,
+    PASSWORD,
+    USER,
+    how_to_load,
+    kept_login,
+    unusable_lines,
+)
 from bridge.cli.session.selection import connection, home_of, hsm_home
 from bridge.engine import HsmError
 from bridge.engine.model.passwords import require_password
-from bridge.store.disk.layout import LOGIN
-from bridge.system.shells import SHELL
+from bridge.store.disk.layout import KEYSTORE_PASSWORD
 from bridge.system.streams import is_terminal
 from bridge.text import MAX_TEXT_BYTES, setting, strip_bom_and_newline
 
@@ -61,9 +68,7 @@ def ask_secret(
 
 
 def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
-    hint = ""
-    if variable in LOGIN_VARIABLES:
-        hint = _saved_login_hint()
+    hint = _saved_login_hint(variable)
     if not is_terminal(sys.stdin):
         raise click.UsageError(f"{variable} is not set, and standard input is not a terminal. {hint}".rstrip())
     _show_hint_once(hint)
@@ -89,12 +94,32 @@ def _show_hint_once(hint: str) -> None:
         click.echo(hint, err=True)
 
 
-def _saved_login_hint() -> str:
+def _saved_login_hint(variable: str) -> str:
+    """Return why the kept login lacks a variable, and how to load that login; empty if there is nothing to say."""
+    if variable not in (*LOGIN_VARIABLES, KEYSTORE_PASSWORD):
+        return ""
+    home = _selected_home()
+    if home is None:
+        return ""
+
+    # A crypto user's login needs both lines, whichever is asked for first.
+    names = (USER, PASSWORD) if variable in (USER, PASSWORD) else (variable,)
+    sentences = unusable_lines(home, names)
+    if variable in LOGIN_VARIABLES:
+        sentences.append(how_to_load(home))
+    return " ".join(sentences).strip()
+
+
+def _selected_home() -> Path | None:
     with suppress(HsmError, click.UsageError):
-        home = home_of(connection())
-        if home is not None and SHELL.script(home / LOGIN).is_file():
-            return f"`{SHELL.read_script(home / LOGIN)}` sets the login that was kept for this HSM."
-    return ""
+        return home_of(connection())
+    return None
+
+
+def _warn_of_unusable_lines(home: Path | None, *names: str) -> None:
+    if home is not None:
+        for message in unusable_lines(home, names):
+            click.echo(f"hsmbridge: {message}", err=True)
 
 
 def encode_password(secret: str) -> bytes:
@@ -110,21 +135,29 @@ def password_rule(name: str) -> Check:
 def ask_passphrase(home: Path | None = None) -> str:
     """Return the passphrase of a home, by default of the one that options and variables name."""
     home = home or hsm_home()
-    given = os.environ.get(PASSPHRASE) or kept_login(home).get(PASSPHRASE)
-    return given or ask_secret(PASSPHRASE, f"Passphrase of {home}")
+    if given := os.environ.get(PASSPHRASE) or kept_login(home).get(PASSPHRASE):
+        return given
+
+    _warn_of_unusable_lines(home, PASSPHRASE)
+    return ask_secret(PASSPHRASE, f"Passphrase of {home}")
 
 
 def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
     """Prompt for a crypto user's name and password, for a tool that reads the environment itself.
 
+    Without a terminal, name the lines of the kept login that cannot be used.
+
     Returns:
         None if the environment has both, if there is no terminal, or if ``may_be_nobody`` and the name is empty.
     """
-    if (os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD")) or not is_terminal(sys.stdin):
+    if os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD"):
+        return None
+    if not is_terminal(sys.stdin):
+        _warn_of_unusable_lines(_selected_home(), USER, PASSWORD)
         return None
 
     if may_be_nobody and not os.environ.get("HSM_USER"):
-        _show_hint_once(_saved_login_hint())
+        _show_hint_once(_saved_login_hint(USER))
         question = "Crypto user (empty if the program logs in itself)"
         name = str(click.prompt(question, default="", show_default=False, err=True))
         if not name:

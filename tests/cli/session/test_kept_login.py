@@ -66,7 +66,7 @@ def test_a_typed_password_is_read_as_the_shell_reads_it(cli, typed):
     assert kept_login(cli.home)[KEYSTORE] == of_shell
 
 
-@pytest.mark.parametrize("typed", ['"$SECRET"', "pa$word", '"$(cat secret)"', "$(cat secret)", "`secret`", "secret;"])
+@pytest.mark.parametrize("typed", ['"$SECRET"', "pa$word", '"$(cat secret)"', "$(cat secret)", "`secret`", "a; b"])
 def test_a_password_that_needs_a_shell_is_not_used(cli, typed):
     add_line(cli.home, f"export HSM_PASSWORD={typed}")
     add_line(cli.home, f"export {KEYSTORE}={typed}")

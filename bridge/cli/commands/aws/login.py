@@ -19,7 +19,7 @@ from bridge.aws.http.server_files import ServerInfo
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.cluster_addresses import customer_ca, outside_port
-from bridge.cli.session.login_file import first_login
+from bridge.cli.session.login_file import LOGIN_VARIABLES, first_login, unusable_lines
 from bridge.cli.terminal.files import base64_text, read
 from bridge.client.machine_files import (
     LIBRARY,
@@ -147,7 +147,10 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
 
     authority = customer_ca(cluster) if cluster else None
     if authority:
-        variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
+        home = authority.parents[1]
+        variables |= first_login(home) | {"HSMBRIDGE_ENDPOINT": str(address)}
+        for message in unusable_lines(home, [name for name in LOGIN_VARIABLES if name not in variables]):
+            _log.warning("hsmbridge: %s", message)
     return Login(variables, address, cluster, authority, others)
 
 

@@ -1,0 +1,185 @@
+"""``env.sh`` is read and rewritten as people save it."""
+
+import subprocess
+
+import pytest
+
+from bridge.cli.session.login_file import disable_password, first_login, kept_login, renew_login, unusable_lines
+from bridge.engine import Role
+from support.cli.command import ADMIN, ALICE, Cli
+from support.cli.pseudo_terminal import converse
+
+BOM = "\ufeff"
+PASSWORD = ALICE["HSM_PASSWORD"]
+
+WAYS_TO_SAVE = {
+    "crlf": lambda text: text.replace("\n", "\r\n").encode(),
+    "bom": lambda text: (BOM + text).encode(),
+    "semicolon": lambda text: text.replace("\n", ";\n").encode(),
+    "indent": lambda text: text.replace("export", " \texport").encode(),
+    "all": lambda text: (BOM + text.replace("export", "  export  ").replace("\n", " ; # mine\r\n")).encode(),
+    "utf-16": lambda text: (BOM + text.replace("\n", "\r\n")).encode("utf-16-le"),
+    "no-last-line-end": lambda text: text.rstrip().encode(),
+}
+
+
+@pytest.fixture(params=WAYS_TO_SAVE.values(), ids=WAYS_TO_SAVE)
+def saved(request):
+    """Turns a text into the bytes that an editor writes."""
+    return request.param
+
+
+def login_with(password):
+    return f"export HSM_USER=alice\nexport HSM_PASSWORD={password}\n"
+
+
+def test_every_reader_gets_the_same_login(tmp_path, saved):
+    (tmp_path / "env.sh").write_bytes(saved(login_with("'a; b'")))
+
+    assert kept_login(tmp_path) == {"HSM_USER": "alice", "HSM_PASSWORD": "a; b"}
+    assert first_login(tmp_path) == kept_login(tmp_path)
+    assert unusable_lines(tmp_path, ALICE) == []
+
+
+def test_a_refused_password_is_tried_once_and_comes_back_with_the_next_change(home, saved):
+    cli = Cli(home, {})
+    (home / "env.sh").write_bytes(saved(login_with("an-old-password")))
+
+    assert "is not tried again" in cli.run("keys").stderr
+    assert f"HSM_PASSWORD in line 2 of {home}/env.sh cannot be used: the HSM has refused" in cli.usage_error("keys")
+
+    cli.ok("user change-password --username alice --role crypto-user", **ADMIN, HSMBRIDGE_NEW_PASSWORD="a-new-password")
+    assert cli.run("keys").exit_code == 0
+
+
+@pytest.mark.parametrize("way", ["crlf", "bom", "semicolon", "indent", "utf-16"])
+def test_a_new_password_changes_nothing_else_and_reaches_powershell(tmp_path, way):
+    (tmp_path / "env.sh").write_bytes(WAYS_TO_SAVE[way](login_with("old")))
+    (tmp_path / "env.ps1").touch()
+
+    renew_login(tmp_path, Role.CRYPTO_USER, "Alice", b"new")
+
+    assert (tmp_path / "env.sh").read_bytes() == WAYS_TO_SAVE[way](login_with("new"))
+    assert (tmp_path / "env.ps1").read_text().startswith("$env:HSM_USER = 'alice'\n$env:HSM_PASSWORD = 'new'\n")
+
+
+@pytest.mark.parametrize("end", ["\n", "\r\n"])
+@pytest.mark.parametrize("password", ["a;", "a\r\nexport HSM_USER=bob\n", "it's \\"])
+def test_any_password_is_read_as_it_was_written(tmp_path, end, password):
+    (tmp_path / "env.sh").write_bytes(login_with("old").replace("\n", end).encode())
+
+    renew_login(tmp_path, Role.CRYPTO_USER, "alice", password.encode())
+
+    assert kept_login(tmp_path) == {"HSM_USER": "alice", "HSM_PASSWORD": password}
+
+
+@pytest.mark.parametrize("typed", ["a;", "a ;", "a;# b", "'a;';", r"a\;", r"a\ b", r'"a\"b"', r"'a'\''b'", "#a"])
+def test_a_value_is_read_as_the_shell_reads_it(tmp_path, typed):
+    (tmp_path / "env.sh").write_text(login_with(typed))
+
+    script = '. "$0"; printf %s "$HSM_PASSWORD"'
+    of_shell = subprocess.check_output(["/bin/sh", "-c", script, tmp_path / "env.sh"], env={}, text=True)
+    assert kept_login(tmp_path)["HSM_PASSWORD"] == of_shell
+
+
+@pytest.mark.parametrize(
+    ("other", "expected"),
+    [
+        ("export A=plain", "plain"),
+        ('[ -n "${A-}" ] || export A=default', "default"),
+        ("export A=$(computed)", None),
+        ("  export A=second", None),
+        ("if true; then export A=inline; fi", None),
+        ("# export A=comment", "indented"),
+        ("REFUSED_A=refused", "indented"),
+        ("export AB=another", "indented"),
+    ],
+)
+@pytest.mark.parametrize("order", [1, -1])
+def test_an_indented_line_counts_only_if_no_other_sets_the_variable(tmp_path, other, expected, order):
+    (tmp_path / "env.sh").write_text("\n".join(["  export A=indented", other][::order]))
+
+    assert kept_login(tmp_path).get("A") == expected
+
+
+def test_an_indented_line_neither_follows_a_refused_password_nor_gets_the_new_one(tmp_path):
+    file = tmp_path / "env.sh"
+    file.write_text(login_with("old") + 'if [ "$CI" ]; then\n  export HSM_PASSWORD=of-ci\nfi\n')
+
+    renew_login(tmp_path, Role.CRYPTO_USER, "alice", b"new")
+    assert "export HSM_PASSWORD=of-ci" in file.read_text()
+
+    disable_password(file, "HSM_PASSWORD")
+    assert "HSM_PASSWORD" not in kept_login(tmp_path)
+
+
+def test_a_password_that_cannot_be_renewed_gets_a_warning(tmp_path, capsys):
+    text = "export HSM_USER=alice\n  export HSM_PASSWORD=one\n  export HSM_PASSWORD=two\n"
+    (tmp_path / "env.sh").write_text(text)
+
+    renew_login(tmp_path, Role.CRYPTO_USER, "alice", b"new")
+
+    assert "may still have the old password" in capsys.readouterr().err
+    assert (tmp_path / "env.sh").read_text() == text
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ('export HSM_PASSWORD="$secret"', "only a shell can compute its value"),
+        ("export HSM_PASSWORD='secret", "it is not one value with matching quotes"),
+        ("export HSM_PASSWORD=secret\\", "it is not one value with matching quotes"),
+        ("export HSM_PASSWORD=top secret", "it is not one value with matching quotes"),
+        ("export HSM_PASSWORD=", "its value is empty"),
+        ("HSM_PASSWORD=secret", "it is not a plain export"),
+        ("export HSM_PASSWORD = secret", "it is not a plain export"),
+        ("export OTHER=1 HSM_PASSWORD=secret", "it is not a plain export"),
+        (" export HSM_PASSWORD=secret\r\n export HSM_PASSWORD=secret", "it is indented, and line 6 sets it too"),
+    ],
+)
+def test_an_unusable_line_is_named_without_its_value(home, line, cause):
+    (home / "env.sh").write_bytes(f'export HSM_USER=alice\r\n\r\nexport NOTE="two\r\nlines"\r\n{line}\r\n'.encode())
+
+    message = Cli(home, {}).usage_error("keys").replace(str(home), "HOME")
+
+    assert f"HSM_PASSWORD in line 5 of HOME/env.sh cannot be used: {cause}." in message
+    assert "secret" not in message
+    assert not first_login(home).get("HSM_PASSWORD")
+
+
+def test_only_the_lines_of_the_missing_login_are_named(home):
+    (home / "env.sh").write_text(login_with(PASSWORD) + "export HSMBRIDGE_ADMIN_PASSWORD=$(admin)\n")
+    cli = Cli(home, {})
+
+    assert cli.run("keys").stderr == ""
+    assert "HSMBRIDGE_ADMIN_PASSWORD in line 3" in cli.usage_error("user delete --username bob --role crypto-user")
+
+
+def test_a_terminal_gets_the_line_before_the_prompt(home):
+    (home / "env.sh").write_text(login_with("$(secret)"))
+
+    code, shown = converse(home, {}, ["keys"], [("Crypto user: ", "alice"), ("user alice: ", PASSWORD)])
+
+    assert code == 0, shown
+    assert shown.count("HSM_PASSWORD in line 2") == 1
+
+
+def test_the_line_of_a_passphrase_is_named(tmp_path):
+    cli = Cli(tmp_path / "home", {})
+    cli.run("init", **ALICE, **ADMIN, HSMBRIDGE_PASSPHRASE="a long passphrase")
+    (cli.home / "env.sh").write_text("export HSMBRIDGE_PASSPHRASE=a long passphrase\n")
+
+    assert "HSMBRIDGE_PASSPHRASE in line 1" in cli.usage_error("keys")
+
+
+def test_a_file_that_cannot_be_read_is_named(home):
+    (home / "env.sh").write_bytes(BOM.encode("utf-16-le") + b"\0\xd8a")
+
+    assert f"{home}/env.sh cannot be read: it is not text" in Cli(home, {}).usage_error("keys")
+
+
+@pytest.mark.parametrize("way", ["crlf", "bom", "semicolon"])
+def test_the_advice_to_load_the_file_says_what_a_shell_would_misread(home, way):
+    (home / "env.sh").write_bytes(WAYS_TO_SAVE[way](login_with(PASSWORD)))
+
+    assert ("with LF line ends" in Cli(home, {}).usage_error("key list")) == (way != "semicolon")
