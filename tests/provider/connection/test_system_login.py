@@ -14,6 +14,10 @@ from support.users import PASSWORDS, log_in
 pytestmark = pytest.mark.programs
 
 EXPLICIT = "java.lang.IllegalStateException: Explict login unavailable using system credentials."
+UNSET = (
+    " They come from the environment, for example after loading env.sh. "
+    "If the program logs in itself, unset HSM_USER and HSM_PASSWORD before you start it."
+)
 FAILED = (
     "com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException: "
     "Incorrect credentials are passed for this operation: Incorrect authentication credentials."
@@ -42,8 +46,8 @@ def test_environment_logs_in_and_explicit_login_is_unavailable(home, classes, op
     # A host's registered provider makes way for the first one that the program makes.
     hosted = "false" if over_socket() else "true"
     assert lines == [
-        f"login: {EXPLICIT}",
-        f"logout: {EXPLICIT}",
+        f"login: {EXPLICIT}{UNSET}",
+        f"logout: {EXPLICIT}{UNSET}",
         f"new: shares keys true, is added {hosted}",
         "new: shares keys true, is added false",
         "keep=by alice: kept",
@@ -99,7 +103,8 @@ def test_file_on_the_class_path_logs_in_unless_the_environment_does(
 
     lines = run(Runner(find_jdk(), environment), Path(f"{classes}:{tmp_path}"), "Login", "keep=mine", "login")
 
-    assert lines == ["keep=mine: kept", f"login: {EXPLICIT}"]
+    advice = UNSET if owner == "alice" else ""  # unsetting the variables does not help against the file
+    assert lines == ["keep=mine: kept", f"login: {EXPLICIT}{advice}"]
     assert labels_of(open_hsm(), owner) == ["mine"]
 
 

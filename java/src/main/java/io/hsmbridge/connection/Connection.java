@@ -29,6 +29,10 @@ import javax.security.auth.login.LoginException;
  */
 public final class Connection {
 
+  private static final String UNSET_VARIABLES =
+      " They come from the environment, for example after loading env.sh. If the program logs in"
+          + " itself, unset HSM_USER and HSM_PASSWORD before you start it.";
+
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
   private final Approvals approvals = new Approvals(this);
@@ -372,6 +376,7 @@ public final class Connection {
           method,
           new IllegalStateException(
               "Explict login unavailable using system credentials."
+                  + (Credentials.comeFromVariables() ? UNSET_VARIABLES : "")
                   + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN)));
     }
   }

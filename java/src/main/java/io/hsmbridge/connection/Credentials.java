@@ -61,6 +61,19 @@ public final class Credentials implements AutoCloseable {
     return ofEnvironment().or(() -> CredentialsFile.find().flatMap(Credentials::ofFile));
   }
 
+  /** Returns whether {@link #ofSystem} takes the variables that the process was started with. */
+  static boolean comeFromVariables() {
+    return !areIn(System::getProperty)
+        && Environments.current().loginVariables().isEmpty()
+        && areIn(System::getenv);
+  }
+
+  private static boolean areIn(UnaryOperator<String> source) {
+    Optional<Credentials> found = of(source);
+    found.ifPresent(Credentials::close);
+    return found.isPresent();
+  }
+
   private static Optional<Credentials> ofEnvironment() {
     return Environments.current()
         .loginVariables()
