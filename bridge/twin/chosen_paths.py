@@ -16,7 +16,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.properties.lines import escaped
 from bridge.properties.settings import SETTINGS, NamedPath, Properties
 from bridge.store.disk.private_files import write_new
-from bridge.system.files import is_removed, open_file, remove_open_file
+from bridge.system.files import is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
@@ -81,6 +81,7 @@ class ChosenPaths:
                 raise shared_path_error(name, chosen)
             self._marks[name] = descriptor
             self._ends.callback(_release, descriptor, mark, chosen.path)
+            _draft_of(chosen.path).unlink(missing_ok=True)  # of a killed process
 
             if os.path.lexists(chosen.path) and not _is_ours(descriptor, chosen.path):
                 raise _foreign_file_error(name, chosen)
@@ -97,18 +98,25 @@ class ChosenPaths:
             if name not in files:
                 raise chosen.line.error(_NO_LIBRARY, code=ReturnCode.FUNCTION_NOT_SUPPORTED)
             try:
-                chosen.path.unlink(missing_ok=True)
-                if name == LIBRARY:
-                    chosen.path.symlink_to(files[name])  # it finds its configuration from its real path
-                else:
-                    write_new(chosen.path, files[name].read_bytes())
-                self._removals.callback(chosen.path.unlink, missing_ok=True)
-
-                os.lseek(self._marks[name], 0, os.SEEK_SET)
-                os.write(self._marks[name], _fingerprint(chosen.path))
+                self._put(name, files[name], chosen.path)
             except OSError as error:
                 raise _unwritable(name, chosen, error) from None
         return {**files, **{name: chosen.path for name, chosen in self._chosen.items()}}
+
+    def _put(self, name: str, file: Path, path: Path) -> None:
+        """Write the mark first, and the file in one step: what a killed process leaves at the path is still ours."""
+        draft = _draft_of(path)
+        self._ends.callback(draft.unlink, missing_ok=True)
+        if name == LIBRARY:
+            draft.symlink_to(file)  # it finds its configuration from its real path
+        else:
+            write_new(draft, file.read_bytes())
+
+        path.unlink(missing_ok=True)
+        os.lseek(self._marks[name], 0, os.SEEK_SET)
+        os.write(self._marks[name], _fingerprint(draft))
+        replace(draft, path)
+        self._removals.callback(path.unlink, missing_ok=True)
 
     def keep(self) -> None:
         """Let the files stay after :meth:`close`, until another process reserves their paths."""
@@ -118,6 +126,11 @@ class ChosenPaths:
         """Remove the files, and give up their paths."""
         with suppress(OSError), self._ends:  # the next process names a file that is in its way
             self._removals.close()
+
+
+def _draft_of(path: Path) -> Path:
+    """Return the temporary path of a file, which only the holder of its mark uses."""
+    return path.with_name(f".{path.name}.hsmbridge-new")
 
 
 def _release(descriptor: int, mark: Path, path: Path) -> None:

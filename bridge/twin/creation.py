@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import time
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -42,16 +43,30 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
     Raises:
         HsmError: ``DEVICE_MEMORY`` if the users do not fit into an HSM; see also :func:`create_home`.
     """
-    if not (plan.is_twin or plan.users or plan.properties.lines) and (plan.hsms or 1) == 1:
+    if _is_plain(plan):
         create_home(home, mode=plan.mode, hsm_type=plan.hsm_type, **login)
         return
 
+    with staged_cluster(home, plan, progress=progress, **login):
+        pass
+
+
+@contextmanager
+def staged_cluster(home: Path, plan: Plan, *, progress: Progress | None = None, **login: Any) -> Iterator[Path]:
+    """Yield the temporary path of a home as :func:`create` makes it; move it to ``home`` unless the block raises."""
     require_room_for_users(plan, login["user"])
     with staged_home(home) as new:
         create_home(new, mode=plan.mode, hsm_type=plan.hsm_type, **login)
-        with closing(Cluster(new, lambda: login.get("passphrase"))) as cluster:
-            fill(cluster, plan, login["admin_password"], login["password"], progress)
-            grow(cluster, plan)
+        if not _is_plain(plan):
+            with closing(Cluster(new, lambda: login.get("passphrase"))) as cluster:
+                fill(cluster, plan, login["admin_password"], login["password"], progress)
+                grow(cluster, plan)
+        yield new
+
+
+def _is_plain(plan: Plan) -> bool:
+    """Return whether a plan asks for no more than one HSM with its first users."""
+    return not (plan.is_twin or plan.users or plan.properties.lines) and (plan.hsms or 1) == 1
 
 
 def require_room_for_users(plan: Plan, user: str) -> None:

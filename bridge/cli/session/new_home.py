@@ -17,9 +17,8 @@ from bridge.cli.session.prompts import ask, ask_secret, encode_password, passwor
 from bridge.cli.session.selection import HOME
 from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.client.machine_files import Files, certificate_files, library_files, variables_of, write_options
+from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, variables_of, write_options
 from bridge.cluster import Cluster
-from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
@@ -30,12 +29,13 @@ from bridge.properties.switches import client_switches
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import C_FILE, KEYSTORE_PASSWORD, LOGIN, set_strictness
+from bridge.store.home.creation import staged_home
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import IS_UNIX
 from bridge.system.streams import has_typed_input, is_terminal
 from bridge.text import setting
 from bridge.twin.chosen_paths import ChosenPaths
-from bridge.twin.creation import create, grow
+from bridge.twin.creation import grow, staged_cluster
 from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan, plan_of
 
@@ -114,6 +114,8 @@ def make_home(
 ) -> NewHome:
     """Create a home from the values of :data:`new_home_options`.
 
+    The home appears last, with all its files. So a process that is killed leaves a complete home, or none.
+
     Args:
         default_hsms: the number of HSMs, unless an option, a twin or the strict mode sets it.
         sealed: protect the master key with a passphrase.
@@ -122,8 +124,8 @@ def make_home(
 
     Raises:
         click.UsageError: if options contradict each other, or a prompt is needed and there is no terminal.
-        HsmError: ``ACTION_PROHIBITED`` as :func:`require_no_home`; ``FUNCTION_FAILED`` if the HSM was created, but
-            its login cannot be saved; other codes for an unfit name, password or twin.
+        HsmError: ``ACTION_PROHIBITED`` as :func:`require_no_home`; other codes for an unfit name, password or twin,
+            and if the disk fails.
     """
     require_no_home(home)
     plan = plan_of(**options)
@@ -156,12 +158,13 @@ def _make_unactivated(home: Path, plan: Plan, strictness: Strictness, *, sealed:
         raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
 
     passphrase = new_passphrase(sealed)
-    create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
-    with closing(Cluster(home, lambda: passphrase)) as cluster:
-        grow(cluster, plan)
+    with exit_on_signals(), staged_home(home) as staged:
+        create_unactivated_home(staged, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
+        with closing(Cluster(staged, lambda: passphrase)) as cluster:
+            grow(cluster, plan)
 
-    _finish(home, plan, strictness)
-    _add_kms_keys(plan, passphrase)
+        _finish(staged, plan, strictness)
+        _add_kms_keys(home, plan, passphrase)
     return NewHome(home, plan, None, passphrase)
 
 
@@ -179,7 +182,7 @@ def _make_activated(
 
     with exit_on_signals(), closing(ChosenPaths(plan.properties)) as paths, progress_line() as progress:
         shown = progress if is_terminal(sys.stderr) else None
-        create(
+        with staged_cluster(
             home,
             plan,
             progress=shown,
@@ -187,27 +190,43 @@ def _make_activated(
             passphrase=passphrase,
             admin_password=encode_password(admin_password),
             password=encode_password(password),
-        )
-        _finish(home, plan, strictness)
-        files = _machine_files(home, plan, passphrase)
-        paths.place(files)
-        paths.keep()
-    _add_kms_keys(plan, passphrase)
+        ) as staged:
+            _finish(staged, plan, strictness)
+            staged_files = _machine_files(staged, plan, passphrase)
+            files = {name: _moved(file, staged, home) for name, file in staged_files.items()}
+            if variables:
+                write_login(staged / LOGIN, variables | variables_of(files), _login_defaults(variables, plan))
+
+            # A home may have the module's configuration before it has an HSM. The options then replace that file.
+            replaces_options = LIBRARY in files and plan.properties.pkcs11 is None and (home / C_FILE).exists()
+            if replaces_options:
+                (staged / C_FILE).unlink()
+
+            paths.place(staged_files)
+            _add_kms_keys(home, plan, passphrase)
+            paths.keep()
+
+        if replaces_options:
+            with translate_errors(home):
+                write_options(home / C_FILE, plan.properties.library_options)
 
     if not variables:
         return NewHome(home, plan, user, passphrase, files=files)
+    keeps_passphrase = PASSPHRASE in variables
+    return NewHome(home, plan, user, passphrase, login=home / LOGIN, keeps_passphrase=keeps_passphrase, files=files)
 
-    defaults = {}
-    if KEYSTORE_PASSWORD not in variables:
-        defaults[KEYSTORE_PASSWORD] = plan.properties.keystore_password or secrets.token_hex(_KEYSTORE_PASSWORD_BYTES)
 
-    file = home / LOGIN
-    try:
-        write_login(file, variables | variables_of(files), defaults)
-    except OSError as error:
-        why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
-        raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
-    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=PASSPHRASE in variables, files=files)
+def _moved(file: Path, staged: Path, home: Path) -> Path:
+    """Return the path that a file has once the staged home is in its place."""
+    if file.is_relative_to(staged):
+        return home / file.relative_to(staged)
+    return file
+
+
+def _login_defaults(variables: dict[str, str], plan: Plan) -> dict[str, str]:
+    if KEYSTORE_PASSWORD in variables:
+        return {}
+    return {KEYSTORE_PASSWORD: plan.properties.keystore_password or secrets.token_hex(_KEYSTORE_PASSWORD_BYTES)}
 
 
 def _first_user(plan: Plan) -> tuple[str, str]:
@@ -256,10 +275,12 @@ def _with_possible_kms_keys(plan: Plan) -> Plan:
     return plan
 
 
-def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
+def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
+    """Add the keys to the state of AWS's API, which may precede a home's HSM. A second attempt adds the rest."""
     if plan.kms_keys:
         from bridge.cli.session.twin_kms import add_kms_keys
 
+        require_no_home(home)  # another process may have been quicker
         add_kms_keys(default_home(), plan, passphrase)
 
 

@@ -53,6 +53,11 @@ HSM = "hsm.crt"
 
 _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 
+# A home that is being copied into an existing folder has this subfolder. It lists the names that the copy adds, and
+# holds the master key until they are all there.
+UNFINISHED = ".hsmbridge-unfinished-home"
+UNFINISHED_NAMES = "names"
+
 KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
 """The variable, in the environment or in :data:`LOGIN`, with the password of CloudHSM keystore files."""
 
@@ -126,8 +131,25 @@ def require_no_home(home: Path) -> None:
 
 
 def is_free(folder: Path) -> bool:
-    """Return whether a folder holds only files that may precede its HSM, such as configuration and other clusters."""
-    return all(entry.name in (*_WITHOUT_HSM, HISTORY) for entry in folder.iterdir())
+    """Return whether a folder holds only files that may precede its HSM, such as configuration and other clusters.
+
+    The :func:`unfinished_parts` of a home do not count.
+    """
+    allowed = (*_WITHOUT_HSM, HISTORY, UNFINISHED, *unfinished_parts(folder))
+    return all(entry.name in allowed for entry in folder.iterdir())
+
+
+def unfinished_parts(folder: Path) -> list[str]:
+    """Return the names that an unfinished copy of a home adds to a folder. No HSM has ever been opened from them."""
+    # Once the master key has left the subfolder, the home was complete, even if that key is missing now.
+    if not (folder / UNFINISHED / MASTER_KEY).exists() or os.path.lexists(folder / MASTER_KEY):
+        return []
+
+    try:
+        listed = (folder / UNFINISHED / UNFINISHED_NAMES).read_bytes().splitlines()
+    except FileNotFoundError:
+        return []
+    return [entry.name for entry in folder.iterdir() if os.fsencode(entry.name) in listed]
 
 
 def has_hsm(folder: Path) -> bool:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import errno
+import os
 import secrets
 import shutil
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import closing, contextmanager
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from types import MappingProxyType
 from typing import NamedTuple
@@ -21,7 +22,15 @@ from bridge.store.database.database import Database
 from bridge.store.database.ledger import Ledger
 from bridge.store.database.schema import INSERT, migrate
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import MASTER_KEY, is_free, not_empty_error, require_no_home
+from bridge.store.disk.layout import (
+    MASTER_KEY,
+    UNFINISHED,
+    UNFINISHED_NAMES,
+    is_free,
+    not_empty_error,
+    require_no_home,
+    unfinished_parts,
+)
 from bridge.store.disk.mounts import warn_unless_local
 from bridge.store.disk.private_files import draft_folder, make_folder, sync, tentative_folders, write_new
 from bridge.store.disk.sqlite import DATABASE
@@ -33,6 +42,7 @@ from bridge.store.home import master_key
 from bridge.store.home.opening import open_hsm, open_storage
 from bridge.store.home.presence import HomePresence
 from bridge.system.files import make_private_folder, remove_folder, replace
+from bridge.system.locks import PathLock
 from bridge.system.users import restrict
 
 _FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
@@ -175,36 +185,50 @@ def _move_home(draft: Path, home: Path) -> None:
 
 
 def _copy_home(draft: Path, home: Path) -> None:
-    """Copy a home into a folder that cannot be replaced; the master key, which makes it a home, comes last."""
-    restrict(home)
-    written: list[Path] = []
-    try:
-        # All processes begin with the same name, so that one of them wins.
-        for entry in sorted(draft.iterdir(), key=lambda entry: (entry.name == MASTER_KEY, entry.name)):
-            target = home / entry.name
-            written.append(target)
-            if entry.is_dir():
-                shutil.copytree(entry, target)
-            else:
-                write_new(target, entry.read_bytes())
-    except FileExistsError:
-        # Keep the last one, which another process has created meanwhile.
-        _remove_all(written[:-1])
-        raise not_empty_error(home) from None
-    except OSError:
-        _remove_all(written)
-        raise
+    """Copy a home into a folder that cannot be replaced, in the place of what a killed process has left there."""
+    with closing(PathLock(home)) as lock:
+        if not lock.try_lock() or not is_free(home):
+            raise not_empty_error(home)
 
-    sync(home)
-    remove_folder(draft)
+        restrict(home)
+        _remove_unfinished(home)
+        names = sorted(entry.name for entry in draft.iterdir() if entry.name != MASTER_KEY)
+        if any(os.path.lexists(home / name) for name in names):
+            raise not_empty_error(home)
+
+        try:
+            _copy_parts(draft, home, names)
+            remove_folder(draft)
+            # This one step makes the folder a home, and ends the right to remove its parts.
+            replace(home / UNFINISHED / MASTER_KEY, home / MASTER_KEY)
+            sync(home)
+        finally:
+            with suppress(OSError):  # the next attempt removes the rest, and a complete home ignores it
+                _remove_unfinished(home)
 
 
-def _remove_all(paths: Iterable[Path]) -> None:
-    for path in paths:
-        if path.is_dir():
-            shutil.rmtree(path)
+def _copy_parts(draft: Path, home: Path, names: Sequence[str]) -> None:
+    """Copy all but the master key to its place, after listing it for :func:`unfinished_parts`."""
+    make_private_folder(home / UNFINISHED)
+    write_new(home / UNFINISHED / UNFINISHED_NAMES, b"\n".join(map(os.fsencode, names)))
+    write_new(home / UNFINISHED / MASTER_KEY, (draft / MASTER_KEY).read_bytes())
+    sync(home / UNFINISHED)
+
+    for name in names:
+        if (draft / name).is_dir():
+            shutil.copytree(draft / name, home / name)
         else:
-            path.unlink(missing_ok=True)
+            write_new(home / name, (draft / name).read_bytes())
+    sync(home)
+
+
+def _remove_unfinished(home: Path) -> None:
+    """Remove the parts of an unfinished copy, and last of all their list."""
+    for name in (*unfinished_parts(home), UNFINISHED):
+        if (home / name).is_dir():
+            shutil.rmtree(home / name)
+        else:
+            (home / name).unlink(missing_ok=True)
 
 
 def write_copy(

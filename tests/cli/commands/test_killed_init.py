@@ -1,0 +1,178 @@
+"""A killed ``init`` leaves a complete home, or a folder in which a second one succeeds."""
+
+import itertools
+import json
+import signal
+from pathlib import Path
+
+import pytest
+
+from bridge.cli.session.login_file import read_login
+from bridge.store.disk.layout import C_FILE, UNFINISHED, has_hsm
+from support import forking
+from support.cli.command import ADMIN, ALICE, Cli, clean_environment
+
+pytestmark = pytest.mark.programs
+
+_PROGRAM = """
+import os, re, runpy, signal, sys
+
+folder, pattern, steps_left = sys.argv.pop(1), sys.argv.pop(1), int(sys.argv.pop(1))
+EVENTS = {"os.mkdir", "os.rename", "os.rmdir", "os.remove", "os.symlink", "shutil.rmtree", "open"}
+
+def count_step(event, arguments):
+    global steps_left
+    if event not in EVENTS or (event == "open" and not arguments[2] & (os.O_WRONLY | os.O_CREAT)):
+        return
+
+    path = arguments[1] if event in ("os.rename", "os.symlink") else arguments[0]
+    if isinstance(path, int):  # the file has been created, and is still empty
+        path = os.readlink(f"/proc/self/fd/{path}")
+    path = os.path.abspath(path)
+    if path.startswith(folder) and re.search(pattern, f"{event} {path}"):
+        if steps_left == 0:
+            signal.raise_signal(signal.SIGKILL)
+        steps_left -= 1
+
+sys.addaudithook(count_step)
+runpy.run_module("bridge.cli", run_name="__main__")
+"""
+"""Runs a command, and kills it after a number of changes in a folder. Only those count that match a pattern."""
+
+EVERY_STEP = ""
+RENAMES = r"^os\.rename (?!.*unfinished-[0-9a-f]{16})|^os\.rmdir .*unfinished-[0-9a-f]{16}$"
+"""Before a home or a declared file appears, and directly after the home has."""
+IN_A_USED_FOLDER = r"^open .*/\d+/home/(hsm\.db|env\.sh)|^(os\.rename|shutil\.rmtree) .*/\d+/home/"
+"""Before a file is there and while it is empty, and before and after the master key gets to its place."""
+
+PROPERTIES = f"""
+user.alice = {ALICE["HSM_PASSWORD"]}
+key.signer = ec secp256r1
+keystore = target/keys.p12
+keystore-password = changeit
+configure-jce = --enable-ecdh-without-kdf
+"""
+
+KMS_KEY = "1234abcd-12ab-34cd-56ef-1234567890ab"
+DESCRIBED_KEY = {
+    "KeyId": KMS_KEY,
+    "Arn": f"arn:aws:kms:eu-west-1:444455556666:key/{KMS_KEY}",
+    "KeySpec": "SYMMETRIC_DEFAULT",
+    "KeyState": "Enabled",
+}
+
+
+@pytest.fixture
+def new_project(tmp_path, monkeypatch):
+    """Enters a new folder with the files for ``init``, and returns a terminal for its home."""
+    numbers = itertools.count()
+
+    def enter(*, is_used: bool) -> Cli:
+        folder = tmp_path / str(next(numbers))
+        folder.mkdir()
+        monkeypatch.chdir(folder)
+        Path("hsmbridge.properties").write_text(PROPERTIES)
+        Path("kms.json").write_text(json.dumps({"KeyMetadata": DESCRIBED_KEY}))
+        if is_used:  # such a folder cannot be replaced in one step, nor can a mount point
+            Path("home").mkdir()
+            Path("home/history").write_text("key list\n")
+        return Cli(folder / "home", ALICE | ADMIN)
+
+    return enter
+
+
+def is_killed(cli: Cli, command: str, pattern: str, steps: int = 0) -> bool:
+    arguments = ["-c", _PROGRAM, str(cli.home.parent), pattern, str(steps), *command.split()]
+    ended = forking.run(arguments, clean_environment(cli.home, cli.environment))
+    assert ended.returncode in (0, -signal.SIGKILL), ended.stderr
+    return ended.returncode != 0
+
+
+def files_in(folder: Path) -> dict[str, bytes]:
+    return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}
+
+
+def assert_complete(cli: Cli, command: str) -> None:
+    assert (cli.home / "as-aws").exists() == ("--as-aws" in command)
+    assert len(list(cli.home.rglob("hsms/*/hsm.db"))) == ("--as-aws" in command)
+    if "--unactivated" in command:
+        assert "was not activated yet" in cli.run("keys").stderr
+        return
+
+    terminal = Cli(cli.home, {}) if "--keep-login" in command else cli
+    assert terminal.run("keys").exit_code == 0
+    if "--properties" in command:
+        assert Path("target/keys.p12").read_bytes() == (cli.home / "keystore.p12").read_bytes()
+        assert {path.name for path in Path("target").iterdir()} == {"keys.p12", ".keys.p12.hsmbridge"}
+    if "--properties" in command and "--keep-login" in command:
+        assert read_login(cli.home / "env.sh")["HSMBRIDGE_KEYSTORE"] == str(cli.home / "keystore.p12")
+    if "--twin" in command:
+        assert any(KMS_KEY.encode() in content for content in files_in(cli.home / "aws").values())
+
+
+WITH_PROPERTIES = "init --keep-login --properties hsmbridge.properties"
+
+
+@pytest.mark.parametrize(
+    ("command", "is_used", "pattern"),
+    [
+        pytest.param("init --as-aws", False, RENAMES, id="strict"),
+        pytest.param("init --unactivated --as-aws", False, RENAMES, id="unactivated"),
+        pytest.param(WITH_PROPERTIES, False, RENAMES, id="properties"),
+        pytest.param("init --keep-login", True, IN_A_USED_FOLDER, id="used-folder"),
+        pytest.param("init --properties hsmbridge.properties", False, EVERY_STEP, marks=pytest.mark.soak),
+        pytest.param(WITH_PROPERTIES, True, EVERY_STEP, marks=pytest.mark.soak),
+        pytest.param("init --keep-login --twin kms.json", False, EVERY_STEP, marks=pytest.mark.soak),
+    ],
+)
+def test_after_a_kill_the_home_is_complete_or_a_second_init_succeeds(new_project, command, is_used, pattern):
+    outcomes = set()
+    for steps in itertools.count():
+        cli = new_project(is_used=is_used)
+        if not is_killed(cli, command, pattern, steps):
+            break
+
+        cli.run("status")  # people look before they try again
+        was_complete = has_hsm(cli.home)
+        before = files_in(cli.home)
+        again = cli.run(command)
+        assert again.exit_code == int(was_complete), (steps, again.output)
+        if was_complete:
+            assert files_in(cli.home) == before
+        else:
+            assert not (cli.home / UNFINISHED).exists()
+
+        assert_complete(cli, command)
+        assert (cli.home / "history").exists() == is_used
+        assert [files_in(draft) for draft in Path().glob(".hsmbridge-*")] in ([], [{}])
+        outcomes.add(was_complete)
+
+    assert outcomes == {False, True}
+
+
+def test_a_second_init_removes_nothing_that_the_first_has_not_made(new_project):
+    cli = new_project(is_used=True)
+    assert is_killed(cli, "init", r"^os\.rename .*/\d+/home/master\.key")
+    (cli.home / "notes.txt").write_text("mine")
+    before = files_in(cli.home)
+
+    assert "is not empty" in cli.run("init").stderr
+    assert files_in(cli.home) == before
+
+
+def test_a_home_that_was_complete_stays_even_without_its_master_key(new_project):
+    cli = new_project(is_used=True)
+    assert is_killed(cli, "init", f"^shutil.rmtree .*/{UNFINISHED}")
+    (cli.home / "master.key").rename("elsewhere.key")
+    before = files_in(cli.home)
+
+    assert "is not empty" in cli.run("init").stderr
+    assert files_in(cli.home) == before
+
+
+def test_the_options_of_the_properties_replace_an_earlier_configuration_of_the_module(new_project):
+    cli = new_project(is_used=True)
+    (cli.home / C_FILE).write_text("{}")
+
+    assert cli.run("init --properties hsmbridge.properties").exit_code == 0
+    assert "enable_ecdh_without_kdf" in (cli.home / C_FILE).read_text()
