@@ -9,6 +9,8 @@ from pathlib import Path
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Session
 
+_FINDING = "kept-login"
+
 _BEFORE_LOGIN = (
     "info",
     "strictness",
@@ -27,10 +29,17 @@ class DefaultLogin:
     An earlier login would get in the way of a program that logs in itself, or sets its credentials at run time.
     """
 
-    def __init__(self, home: Path, log_in: Callable[[Session], bool]) -> None:
-        """Apply to the sessions with the HSM of one home. ``log_in`` returns whether it has succeeded."""
+    def __init__(self, home: Path, log_in: Callable[[Session], bool], *, is_reported: bool = False) -> None:
+        """Apply to the sessions with the HSM of one home.
+
+        Args:
+            log_in: returns whether it has succeeded.
+            is_reported: the report gets a note, unless the program logs in itself later.
+        """
         self._home = home
         self._log_in = log_in
+        self._is_reported = is_reported
+        self._has_note = False
         self._is_offered = True
         self._sessions: set[Session] = set()
         self._lock = threading.Lock()
@@ -41,6 +50,8 @@ class DefaultLogin:
             if method == "close":
                 self._sessions.discard(context.session)
             elif method in ("login", "logout"):
+                if method == "login":
+                    self._withdraw_note(context)
                 self._give_way(method, context.session)
             elif method not in _BEFORE_LOGIN and context.session not in self._sessions:
                 self._offer(context)
@@ -59,3 +70,15 @@ class DefaultLogin:
             self._is_offered = self._log_in(context.session)
             if self._is_offered:
                 self._sessions.add(context.session)
+                self._record_note(context.session)
+
+    def _record_note(self, session: Session) -> None:
+        # At once, not at the end: a service may be killed, or still run when somebody asks for the report.
+        if self._is_reported and not self._has_note:
+            session.record_finding(_FINDING)
+            self._has_note = True
+
+    def _withdraw_note(self, context: RequestContext) -> None:
+        if self._has_note and self._home.samefile(context.home):
+            context.session.withdraw_addition(_FINDING, "", "")
+            self._has_note = False

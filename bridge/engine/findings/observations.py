@@ -54,7 +54,7 @@ class Outcome(StrEnum):
     IV_READ = "iv-read"  # The program has read the IV that the HSM generated.
     STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
-    WITHDRAWN = "withdrawn"  # A jar up to 0.5.0 reports a fallback or a read IV by withdrawing its finding.
+    WITHDRAWN = "withdrawn"  # The program has logged in after all. A jar up to 0.5.0 means a fallback or a read IV.
 
     # The next three are about a call path that makes a request, such as a search. The detail names the path.
     REPEATED = "repeated"  # The path has made its request again, and an operation has followed.

@@ -33,7 +33,7 @@ _ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, str], None]] = {
     Request.SETTLED_ENTRY: settle_entry,
 }
 
-_WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "names-by-oid"}
+_WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "kept-login", "names-by-oid"}
 _WITHDRAWABLE |= {rule.name for rule in pkcs11.RULES}
 
 
@@ -128,14 +128,16 @@ class ProgramRequests(Part):
 
     @operation(quick=True)
     def withdraw_addition(self, name: str, detail: str, place: str) -> None:
-        """Record that a client up to 0.5.0 has seen the program handle a :meth:`record_finding` with these arguments.
+        """Record that a client has seen the program handle a :meth:`record_finding` with these arguments.
+
+        Clients up to 0.5.0 do so, and ``hsmbridge java`` for a program that logs in after it got the kept login.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` unless it is one of the few findings for which they do so.
         """
         if name not in _WITHDRAWABLE:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.", finding=NO_FINDING)
-        if self._context.session.user is None:
+        if self._context.session.user is None and not self._context.rules.door.is_owner:
             return
 
         def count(outcome: Outcome) -> int:

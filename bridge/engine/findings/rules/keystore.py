@@ -67,6 +67,14 @@ RULES = (
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/26",
     ),
     FindingRule(
+        name="kept-login",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="never logs in, and works only because `hsmbridge java` has lent it the kept login",
+        at_aws="nobody is logged in, so its calls fail",
+        remedy="Set `HSM_USER` and `HSM_PASSWORD` in production, or call `login`",
+    ),
+    FindingRule(
         name="default-callback-handler",
         effect=Effect.TELL,
         evidence=Evidence.UNKNOWN,
