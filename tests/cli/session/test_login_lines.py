@@ -6,8 +6,9 @@ import pytest
 
 from bridge.cli.session.login_file import disable_password, first_login, kept_login, renew_login, unusable_lines
 from bridge.engine import Role
-from support.cli.command import ADMIN, ALICE, Cli
+from support.cli.command import ADMIN, ALICE, Cli, process
 from support.cli.pseudo_terminal import converse
+from support.ports import free_port
 
 BOM = "\ufeff"
 PASSWORD = ALICE["HSM_PASSWORD"]
@@ -183,3 +184,19 @@ def test_the_advice_to_load_the_file_says_what_a_shell_would_misread(home, way):
     (home / "env.sh").write_bytes(WAYS_TO_SAVE[way](login_with(PASSWORD)))
 
     assert ("with LF line ends" in Cli(home, {}).usage_error("key list")) == (way != "semicolon")
+
+
+@pytest.mark.programs
+def test_the_login_to_the_api_of_aws_names_the_line_that_it_leaves_out(tmp_path):
+    home = tmp_path / "home"
+    ports = ("--listen", f"127.0.0.1:{free_port()}", "--hsm-ports", str(free_port()))
+    try:
+        assert process(home, {}, "aws", "--ready", *ports).returncode == 0
+        (file,) = home.rglob("env.sh")
+        file.write_text(login_with("$secret"))
+        login = process(home, {}, "aws", "login")
+    finally:
+        process(home, {}, "aws", "--stop")
+
+    assert "HSM_PASSWORD" not in login.stdout
+    assert f"hsmbridge: HSM_PASSWORD in line 2 of {file}" in login.stderr
