@@ -245,11 +245,18 @@ class Homes:
         with translate_errors(folder):
             if not (folder / MASTER_KEY).exists():
                 make_folder(folder)
-                key = secrets.token_bytes(KEY_BYTES)
-                identifier = secrets.token_bytes(16)
-                master_key.write(folder / MASTER_KEY, key, identifier, self.passphrase())
-                sync(folder)
+                with InterProcessLock(folder):
+                    if not (folder / MASTER_KEY).exists():
+                        self._create_secret(folder)
             return read_master_key(folder, self.passphrase)
+
+    def _create_secret(self, folder: Path) -> None:
+        """Let the file appear in one step: an empty one, of a killed process, would block the folder for ever."""
+        draft = folder / f".{MASTER_KEY}.new"
+        draft.unlink(missing_ok=True)
+        master_key.write(draft, secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16), self.passphrase())
+        draft.replace(folder / MASTER_KEY)
+        sync(folder)
 
     def save_log(self, place: Place, cluster: str, hsm: Device) -> None:
         """Save the audit log of an HSM that is about to be deleted."""

@@ -215,10 +215,13 @@ def _copy_parts(draft: Path, home: Path, names: Sequence[str]) -> None:
     sync(home / UNFINISHED)
 
     for name in names:
+        # Commands read the configuration also in a folder without an HSM, so it must never be there in part.
+        copy = home / UNFINISHED / name
         if (draft / name).is_dir():
-            shutil.copytree(draft / name, home / name)
+            shutil.copytree(draft / name, copy)
         else:
-            write_new(home / name, (draft / name).read_bytes())
+            write_new(copy, (draft / name).read_bytes())
+        replace(copy, home / name)
     sync(home)
 
 

@@ -42,8 +42,8 @@ runpy.run_module("bridge.cli", run_name="__main__")
 EVERY_STEP = ""
 RENAMES = r"^os\.rename (?!.*unfinished-[0-9a-f]{16})|^os\.rmdir .*unfinished-[0-9a-f]{16}$"
 """Before a home or a declared file appears, and directly after the home has."""
-IN_A_USED_FOLDER = r"^open .*/\d+/home/(hsm\.db|env\.sh)|^(os\.rename|shutil\.rmtree) .*/\d+/home/"
-"""Before a file is there and while it is empty, and before and after the master key gets to its place."""
+IN_A_USED_FOLDER = r"^(os\.rename|shutil\.rmtree) .*/\d+/home/"
+"""Before each file gets to its place, and directly after the master key has."""
 
 PROPERTIES = f"""
 user.alice = {ALICE["HSM_PASSWORD"]}
@@ -148,6 +148,17 @@ def test_after_a_kill_the_home_is_complete_or_a_second_init_succeeds(new_project
         outcomes.add(was_complete)
 
     assert outcomes == {False, True}
+
+
+@pytest.mark.parametrize(
+    ("command", "file"), [(WITH_PROPERTIES, "cloudhsm-jce.cfg"), ("init --twin kms.json", "master.key")]
+)
+def test_a_file_that_was_still_empty_does_not_stop_a_second_init(new_project, command, file):
+    cli = new_project(is_used=True)
+    assert is_killed(cli, command, rf"^open .*/\d+/home/.*{file}", steps=1)
+
+    assert cli.run(command).exit_code == 0
+    assert_complete(cli, command)
 
 
 def test_a_second_init_removes_nothing_that_the_first_has_not_made(new_project):
