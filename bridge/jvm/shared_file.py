@@ -49,7 +49,7 @@ def shared_file(path: Path) -> Iterator[SharedFile]:
         near = Path(tempfile.gettempdir(), path.name)
 
     with draft_folder(near) as drafts:
-        (drafts / "in-use").touch()  # an empty folder would never count as abandoned
+        (drafts / "in-use").touch()  # an empty folder counts as abandoned only after a while
         # Not the lock of the command `flock`, with which a script may take turns itself.
         yield SharedFile(path, drafts, InterProcessLock(path.parent, SideLock))
         shutil.rmtree(drafts, ignore_errors=True)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 import jpype
@@ -61,8 +62,13 @@ class Supplied:
     is_first: bool = False
 
 
-def supply_passwords(call: ToolCall, origin: str) -> Supplied:
-    """Choose the keystores that get the password of ``HSMBRIDGE_KEYSTORE_PASSWORD``; ``origin`` says where that is."""
+def supply_passwords(call: ToolCall, origin: str, if_missing: Sequence[str]) -> Supplied:
+    """Choose the keystores that get the password of ``HSMBRIDGE_KEYSTORE_PASSWORD``.
+
+    Args:
+        origin: where the variable has its value from.
+        if_missing: notes for a call that needs the variable, if that has no value.
+    """
     asks_nobody = call.command != VERIFY and not is_terminal(sys.stdin)
     # A pipe that is still empty counts too: its writer may be slow, or wait for the prompt.
     is_piped = asks_nobody and not is_input_at_end()
@@ -72,6 +78,8 @@ def supply_passwords(call: ToolCall, origin: str) -> Supplied:
         supplied = _supply_variable(call, password, origin, is_piped)
     elif asks_nobody and _takes_any_password(call):
         supplied.arguments = ["-storepass", _ANY_PASSWORD]
+    elif any(keystore.is_cloudhsm and _lacks_password(call, keystore) for keystore in call.keystores):
+        supplied.notes += if_missing
 
     asks_for_key = call.command in _WITH_NEW_KEY and call.keystore.is_cloudhsm and "-keypass" not in call.options
     # That one question would wait for ever, or swallow the lines of a loop.

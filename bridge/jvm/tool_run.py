@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from typing import NamedTuple
@@ -30,12 +31,14 @@ class Defaults(NamedTuple):
         password_origin: where ``HSMBRIDGE_KEYSTORE_PASSWORD`` has its value from, for messages.
         program: ``hsmbridge`` with the options that have selected the HSM, for remedies.
         kept_password: the home's own password for keystore files, whatever the variable says.
+        unusable_lines: messages on why the home has no such password, although its login has a line for it.
     """
 
     login: DefaultLogin | None = None
     password_origin: str = KEYSTORE_PASSWORD
     program: str = "hsmbridge"
     kept_password: KeptPassword | None = None
+    unusable_lines: Sequence[str] = ()
 
 
 class ToolRun:
@@ -84,7 +87,7 @@ class ToolRun:
             HsmError: as :class:`ToolAdviser` and :class:`KeytoolOutput`.
         """
         call = self._call
-        passwords = supply_passwords(call, self._defaults.password_origin)
+        passwords = supply_passwords(call, self._defaults.password_origin, self._defaults.unusable_lines)
         for note in [*warnings_of(call), *passwords.notes]:
             warn(note)
 

@@ -99,6 +99,14 @@ def test_jarsigner_gets_it_for_a_url_and_without_any_input_but_not_without_the_t
     assert "add -storetype CloudHSM.\nEnter Passphrase" in kept.jarsigner(*signing, code=1)
 
 
+def test_an_unusable_line_for_the_password_is_named(kept, home, authority):
+    kept.make_signer(authority)
+    login = home / "env.sh"
+    login.write_text(login.read_text().replace(STOREPASS, '"$(cat secret)"'))
+
+    assert "HSMBRIDGE_KEYSTORE_PASSWORD in line 4 of" in kept.jarsigner(*FILE, kept.make_jar(), "signer", code=1)
+
+
 def test_another_type_of_keystore_gets_no_password(kept):
     assert "Enter keystore password:" in kept.keytool(*EC_PAIR, "-keystore", "plain.p12")
     assert not (kept.folder / "plain.p12").exists()

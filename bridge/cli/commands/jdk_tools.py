@@ -90,7 +90,7 @@ class JdkTool(click.Command):
 def _defaults(tool: str, home: Path) -> Defaults:
     """Take from the kept login what the environment lacks."""
     from bridge.cli.session.login import kept_credentials
-    from bridge.cli.session.login_file import kept_login
+    from bridge.cli.session.login_file import kept_login, unusable_lines
     from bridge.engine import Role
     from bridge.jvm.default_login import DefaultLogin
     from bridge.jvm.kept_password import KeptPassword
@@ -99,7 +99,7 @@ def _defaults(tool: str, home: Path) -> Defaults:
 
     login = None
     if credentials := kept_credentials(Role.CRYPTO_USER, home):
-        login = DefaultLogin(home, partial(_log_in, tool, credentials))
+        login = DefaultLogin(home, partial(_log_in, tool, credentials), is_reported=tool == "java")
 
     kept = None
     # A user's program would pass its environment on to other programs, so only the tools get the variable.
@@ -114,7 +114,7 @@ def _defaults(tool: str, home: Path) -> Defaults:
     program = "hsmbridge"
     if has_home_option() or named_cluster():
         program += options_for_hsm(home)
-    return Defaults(login, origin, program, kept)
+    return Defaults(login, origin, program, kept, unusable_lines(home, [KEYSTORE_PASSWORD]))
 
 
 def _log_in(tool: str, credentials: Credentials, session: Session) -> bool:

@@ -8,6 +8,7 @@ import os
 import secrets
 import shutil
 import stat
+import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
@@ -25,6 +26,7 @@ _ONLY_IN_PLACE = (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY)
 # Abandoned drafts are removed, so they have names that no user would choose.
 _DRAFT = ".hsmbridge-unfinished-"
 _DRAFTS = _DRAFT + "[0-9a-f]" * 16
+_LOCKING_SECONDS = 60  # far longer than a process takes to lock its new draft
 
 
 def write_new(path: Path, content: bytes, *, private: bool = True) -> None:
@@ -101,12 +103,12 @@ def draft_beside(folder: Path) -> Path:
 
 
 def _remove_abandoned(draft: Path) -> None:
-    """Remove a draft unless it is empty: then its process may be about to lock it.
+    """Remove a draft unless it is empty and new: then its process may be about to lock it.
 
     Raises:
         OSError: if its process holds the lock, or the draft is gone.
     """
-    if any(draft.iterdir()):
+    if any(draft.iterdir()) or draft.stat().st_mtime < time.time() - _LOCKING_SECONDS:
         with _lock_folder(draft):
             draft_beside(draft).unlink(missing_ok=True)
             shutil.rmtree(draft)

@@ -98,6 +98,15 @@ def test_the_search_for_abandoned_drafts_leaves_the_lock_of_a_new_draft_to_its_o
         assert not_yet_locked.stat().st_ino not in locked
 
 
+def test_an_old_empty_draft_is_removed(tmp_path):
+    left = tmp_path / f".hsmbridge-unfinished-{'0f' * 8}"
+    left.mkdir()
+    os.utime(left, (0, 0))
+
+    with draft_folder(tmp_path / "home"):
+        assert not left.exists()
+
+
 def test_draft_is_removed_after_an_error(tmp_path):
     with suppress(ZeroDivisionError), draft_folder(tmp_path / "one") as one:
         (one / "file").touch()
