@@ -5,7 +5,9 @@ jarsigner writes a new file itself, unless ``-signedjar`` names one, which can b
 
 from __future__ import annotations
 
+import itertools
 import os
+import shutil
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -49,6 +51,7 @@ class KeytoolOutput:
         self.after: bytes | None = None
         self._stack = stack
         self._file: SharedFile | None = None
+        self._backup: str | None = None
 
         option = _OUTPUT_OPTIONS.get(call.command, "")
         self._name = _keystore_file(call) if option == _KEYSTORE else call.options.get(option, "")
@@ -63,7 +66,12 @@ class KeytoolOutput:
             self._prepare_draft(self._file)
         except OSError as error:
             raise self._write_error(error) from None
-        self.arguments = call.with_value(option, str(self._draft))
+
+        options = [option]
+        if call.is_in_place:
+            options.append("-srckeystore")
+            self._prepare_backup()
+        self.arguments = call.with_value(str(self._draft), *options)
 
     def _prepare_draft(self, file: SharedFile) -> None:
         # A tool that fails ends the process at once. The JVM then deletes these, the last one first.
@@ -78,6 +86,15 @@ class KeytoolOutput:
             self._draft.write_bytes(self.before)
             os.utime(self._draft, (0, 0))  # changes when keytool writes
 
+    def _prepare_backup(self) -> None:
+        """Choose the name that keytool would give its copy of a keystore that it converts in place."""
+        names = (f"{self._name}.old{number if number > 1 else ''}" for number in itertools.count(1))
+        self._backup = next(name for name in names if not os.path.exists(name))
+
+        of_draft = f"{self._draft}.old"
+        jpype.JClass("java.io.File")(of_draft).deleteOnExit()
+        jpype.JClass("io.hsmbridge.launcher.FileNameReplacer").install(of_draft, self._backup)
+
     def _merge(self, file: SharedFile, merge: Any) -> str | None:
         """Lock the file, and give a CloudHSM keystore the entries of other commands; return why that failed.
 
@@ -91,7 +108,8 @@ class KeytoolOutput:
         except OSError as error:
             return self._write_error(error).message
 
-        if newer != self.before and not merge.apply(self.before, newer):
+        # A conversion begins with an empty keystore, so it would leave the others' entries unconverted.
+        if newer != self.before and (self._backup or not merge.apply(self.before, newer)):
             return changed_meanwhile(self._name)
         self.before = newer
         return None
@@ -112,6 +130,8 @@ class KeytoolOutput:
             with self._file.staged(content, private=False) as put, self._file.lock:
                 if self.has_keystore and _content(self._file.path) != self.before:
                     raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(self._name))
+                if self._backup:
+                    shutil.copy(self._file.path, self._backup)
                 put()
         except OSError as error:
             raise self._write_error(error) from None
@@ -130,8 +150,8 @@ def is_writable(name: str) -> bool:
 
 
 def _keystore_file(call: ToolCall) -> str:
-    """Return the keystore file that needs a draft, if any. Of one that it converts in place, keytool keeps a copy."""
-    if not call.keystores or call.keystore.file == NO_FILE or call.is_in_place:
+    """Return the keystore file that the command writes; empty if there is none."""
+    if not call.keystores or call.keystore.file == NO_FILE:
         return ""
     return call.keystore.file
 

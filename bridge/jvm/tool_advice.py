@@ -36,41 +36,29 @@ def warnings_of(call: ToolCall) -> Iterator[str]:
         yield f"{printable(call.keystore.file)} is the file of a CloudHSM keystore: add -storetype CloudHSM."
 
 
-class ToolAdviser:
-    """Has advice printed when the tool ends.
+def advise(call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
+    """Have advice printed when the tool ends. ``if_unopened`` applies unless it opens a CloudHSM keystore.
 
-    Attributes:
-        has_opened: whether the tool has read the certificates of a CloudHSM keystore.
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if jarsigner would sign with the stand-in for a key: the signature would be wrong.
     """
+    kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
+    printer = kind()
+    general = list(_from_arguments(call, remedies))
 
-    def __init__(self, call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
-        """Advise on a call. ``if_unopened`` applies unless it opens a CloudHSM keystore.
-
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if jarsigner would sign with the stand-in for a key, which gives a wrong
-                signature.
-        """
-        self.has_opened = False
-        self._call = call
-        self._remedies = remedies
-        self._kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
-        self._printer = self._kind()
-        self._general = list(_from_arguments(call, remedies))
-
-        self._add([*map(Advice, if_unopened), *self._general])
-        jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(self._on_load)
-
-    def _add(self, found: Iterable[Advice]) -> None:
+    def add(found: Iterable[Advice]) -> None:
         for advice in found:
-            self._printer.add(self._kind.When.valueOf(advice.when.name), advice.text)
+            printer.add(kind.When.valueOf(advice.when.name), advice.text)
 
-    def _on_load(self, view: Any) -> None:
-        self.has_opened = True
-        self._printer.clear()
+    def on_load(view: Any) -> None:
+        printer.clear()
         # The tool will meet the same refusal, and report it.
         with suppress(jpype.JClass("io.hsmbridge.engine.HsmException")):
-            self._add(KeystoreAdviser(self._call, KeystoreView(view), self._remedies).advice())
-        self._add(self._general)
+            add(KeystoreAdviser(call, KeystoreView(view), remedies).advice())
+        add(general)
+
+    add([*map(Advice, if_unopened), *general])
+    jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(on_load)
 
 
 def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:

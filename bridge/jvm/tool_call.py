@@ -142,7 +142,7 @@ class ToolCall:
     @property
     def is_in_place(self) -> bool:
         """Whether ``-importkeystore`` converts a file: keytool then begins it anew, and keeps a copy."""
-        if self.command != "-importkeystore":
+        if self.command != "-importkeystore" or "-srckeystore" not in self.options:
             return False
         return os.path.realpath(self.source.file) == os.path.realpath(self._keystore("-").file)
 
@@ -157,14 +157,16 @@ class ToolCall:
             return []
         return [self.keystore]
 
-    def with_value(self, option: str, value: str) -> list[str]:
-        """Return the arguments with another value for an option. keytool warns if it finds an option twice."""
-        if option not in self.positions:
-            return [option, value, *self.arguments]
-
+    def with_value(self, value: str, *options: str) -> list[str]:
+        """Return the arguments with another value for some options. keytool warns if it finds an option twice."""
+        added = []
         arguments = list(self.arguments)
-        arguments[self.positions[option]] = value
-        return arguments
+        for option in options:
+            if option in self.positions:
+                arguments[self.positions[option]] = value
+            else:
+                added += [option, value]
+        return [*added, *arguments]
 
     def _keystore(self, prefix: str) -> Keystore:
         default_type = str(jpype.JClass("java.security.KeyStore").getDefaultType())

@@ -1,7 +1,7 @@
 """Give keytool and jarsigner the password of a CloudHSM keystore file, where the user gives none.
 
-A tool gets the password whenever that opens the file. Only if standard input is a pipe or a file, and the call may ask
-a question or gives the file its first password, does the tool read the password there.
+A tool gets the password whenever that opens the file. It reads the password from standard input only if that is a pipe
+or a file, and the call may ask a question or sets the file's first password.
 
 The tools get only the name of the variable, because ``-debug`` prints their arguments.
 """
@@ -10,13 +10,16 @@ from __future__ import annotations
 
 import os
 import sys
+import threading
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 import jpype
 
 from bridge.jvm.keystore_advice import regular_file_bytes
 from bridge.jvm.keystores import opens
+from bridge.jvm.signals import private_value
 from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, WRITING_COMMANDS, Keystore, ToolCall
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
@@ -42,6 +45,7 @@ _INPUT_FILES = {"-importcert": "-file", "-gencert": "-infile"}
 
 _ANY_PASSWORD = "unused"  # noqa: S105 - for a tool that asks, where no password is checked
 
+_PROMPT_AFTER_SECONDS = 5
 _PEM = b"-----BEGIN"
 _LONG_SEQUENCES = (b"\x30\x80", b"\x30\x81", b"\x30\x82", b"\x30\x83")  # how DER begins, and no text does
 
@@ -51,15 +55,15 @@ class Supplied:
     """The arguments to add, and what to tell the user: at once, or if the keystore then does not open.
 
     Attributes:
-        is_left_to_input: whether the tool must read a password that hsmbridge has from standard input.
-        is_first: whether that becomes the first password of the file.
+        is_withheld: whether the tool must ask for a password, although hsmbridge has one.
+        has_no_answers: whether standard input brings a certificate or a request, and so cannot answer a question.
     """
 
     arguments: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     if_unopened: list[str] = field(default_factory=list)
-    is_left_to_input: bool = False
-    is_first: bool = False
+    is_withheld: bool = False
+    has_no_answers: bool = False
 
 
 def supply_passwords(call: ToolCall, origin: str, if_missing: Sequence[str]) -> Supplied:
@@ -107,6 +111,7 @@ def _supply_variable(call: ToolCall, password: str, origin: str, is_piped: bool)
     opened = [keystore for keystore in lacking if keystore.is_selected and _accepts(keystore, password)]
     for keystore in lacking:
         if keystore.is_selected and keystore not in opened:
+            supplied.is_withheld = True
             file = printable(keystore.file)
             notes.append(f"{file} could not be read with the password in {origin}, so that is not used.")
     if not opened:
@@ -114,18 +119,19 @@ def _supply_variable(call: ToolCall, password: str, origin: str, is_piped: bool)
 
     arguments = [word for keystore in opened for word in (f"{keystore.prefix}storepass:env", KEYSTORE_PASSWORD)]
     file = printable(opened[0].file)
-    supplied.is_first = call.keystore in opened and _gets_first_password(call)
-    if is_piped and (opened != lacking or _may_bring_password(call, password, supplied.is_first)):
-        supplied.is_left_to_input = True
+    is_first = call.keystore in opened and _gets_first_password(call)
+    if is_piped and (opened != lacking or _may_bring_password(call, password, is_first)):
+        supplied.is_withheld = True
         # A file without a password opens whatever the input is.
-        (supplied.notes if supplied.is_first else notes).append(
+        (supplied.notes if is_first else notes).append(
             f"{call.tool} reads the password of {file} from standard input, because that is a pipe or a file. "
             f"To use the password in {origin}, add `{' '.join(arguments)}`."
         )
         return supplied
 
     supplied.arguments = arguments
-    if supplied.is_first:
+    supplied.has_no_answers = is_piped and _reads_data(call)
+    if is_first:
         supplied.notes.append(f"The password for {file} is the one in {origin}.")
     return supplied
 
@@ -136,9 +142,13 @@ def _lacks_password(call: ToolCall, keystore: Keystore) -> bool:
 
 def _may_bring_password(call: ToolCall, password: str, is_first: bool) -> bool:
     """Return whether standard input may begin with a password that the tool has to read."""
-    if call.command in _INPUT_FILES and _INPUT_FILES[call.command] not in call.options:
+    if _reads_data(call):
         return _begins_with_password(call.keystore, password)
     return is_first or _may_ask(call)
+
+
+def _reads_data(call: ToolCall) -> bool:
+    return call.command in _INPUT_FILES and _INPUT_FILES[call.command] not in call.options
 
 
 def _may_ask(call: ToolCall) -> bool:
@@ -153,22 +163,37 @@ def _may_ask(call: ToolCall) -> bool:
 def _begins_with_password(keystore: Keystore, password: str) -> bool:
     """Return whether a password comes before the certificate or request that keytool will wait for anyway."""
     line = password.encode(errors="surrogateescape")
-    start = _peek(len(line) + len(_PEM))
+    start = _peek_line(len(line) + len(_PEM))
     if _accepts(keystore, ""):  # then it accepts any
         return not start.startswith((_PEM, *_LONG_SEQUENCES))
     return start.startswith((line + b"\n", line + b"\r\n"))
 
 
-def _peek(count: int) -> bytes:
-    """Wait for the first bytes of standard input, and leave them for the tool."""
+def _peek_line(limit: int) -> bytes:
+    """Wait for the first line of standard input, up to a number of bytes, and leave it for keytool."""
+    # A script that answers prompts writes nothing before it has seen this one.
+    prompt = keytool_text("Enter.keystore.password.")
+    note = f"hsmbridge: keytool still waits for standard input, which may begin with the answer to: {prompt}"
+    timer = threading.Timer(_PROMPT_AFTER_SECONDS, partial(print, note, end="", file=sys.stderr, flush=True))
+    timer.start()
+
+    line = bytearray()
     stream = jpype.JClass("java.lang.System").in_
     try:
-        stream.mark(count)
-        start = bytes(stream.readNBytes(count))
+        stream.mark(limit)
+        while len(line) < limit and not line.endswith(b"\n") and (byte := stream.read()) >= 0:
+            line.append(byte)
         stream.reset()
     except jpype.JClass("java.io.IOException"):
         return b""  # the tool reports the error
-    return start
+    finally:
+        timer.cancel()
+    return bytes(line)
+
+
+def keytool_text(key: str) -> str:
+    """Return one of keytool's messages, in the JVM's language."""
+    return str(private_value("sun.security.tools.keytool.Main", "rb").getString(key))
 
 
 def _gets_first_password(call: ToolCall) -> bool:

@@ -9,15 +9,17 @@ from contextlib import ExitStack, suppress
 from dataclasses import replace
 from typing import NamedTuple
 
+import jpype
+
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.java_options import Command
 from bridge.jvm.kept_password import KeptPassword
 from bridge.jvm.keytool_output import KeytoolOutput, is_writable
 from bridge.jvm.launcher import call_main
-from bridge.jvm.tool_advice import ToolAdviser, warnings_of
+from bridge.jvm.tool_advice import advise, warnings_of
 from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, ToolCall
-from bridge.jvm.tool_passwords import supply_passwords
+from bridge.jvm.tool_passwords import keytool_text, supply_passwords
 from bridge.jvm.tool_remedies import Remedies
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
@@ -84,7 +86,7 @@ class ToolRun:
         """Call the tool's main method, and return the default exit code.
 
         Raises:
-            HsmError: as :class:`ToolAdviser` and :class:`KeytoolOutput`.
+            HsmError: as :func:`advise` and :class:`KeytoolOutput`.
         """
         call = self._call
         passwords = supply_passwords(call, self._defaults.password_origin, self._defaults.unusable_lines)
@@ -93,21 +95,25 @@ class ToolRun:
 
         file = "keys.p12" if call.keystore.file == NO_FILE else call.keystore.file
         remedies = Remedies(self._defaults.program, file)
-        adviser = ToolAdviser(call, remedies, passwords.if_unopened)
+        advise(call, remedies, passwords.if_unopened)
+
+        # After three lines that are no password, keytool gives up with the exit code 0.
+        giving_up = None
+        if passwords.is_withheld and call.tool == "keytool":
+            text = keytool_text("Too.many.failures.try.later")
+            giving_up = jpype.JClass("io.hsmbridge.launcher.ErrorWatcher").install(text)
 
         with ExitStack() as stack:
             output = KeytoolOutput(call, stack)
             code = call_main(replace(self._command, arguments=[*passwords.arguments, *output.arguments]))
             self._publish(output, remedies)
 
-        if not output.has_keystore:
-            return code
-        if output.after is not None:
+        if output.has_keystore and output.after is not None:
             self._check_first_password(output.before, output.after)
-        elif passwords.is_left_to_input and (passwords.is_first or not adviser.has_opened):
-            # After three lines that are no password, keytool gives up with the exit code 0.
+        elif output.has_keystore and passwords.has_no_answers and code == 0:
+            warn("Standard input has brought the certificate, so keytool's question got no yes. Add -noprompt.")
             return 1
-        return code
+        return 1 if giving_up and giving_up.hasSeen() else code
 
     def _publish(self, output: KeytoolOutput, remedies: Remedies) -> None:
         try:

@@ -148,7 +148,7 @@ def compare_arguments(tool, arguments):
         command = value_of(main, "command")
         theirs["command"] = "" if command in WITHOUT_KEYSTORE else command
         ours["command"] = call.command
-        moved = parsed_by_jdk(tool, call.with_value("-keystore", "draft"))
+        moved = parsed_by_jdk(tool, call.with_value("draft", "-keystore"))
         theirs["draft"] = value_of(moved, "ksfname")
         ours["draft"] = "draft"
     else:

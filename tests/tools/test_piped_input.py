@@ -84,7 +84,7 @@ def test_a_pipeline_renews_a_certificate_in_one_file(kept):
     steps = ["-certreq -alias new", "-gencert -alias ca", "-importcert -alias new"]
     output = shell(kept, " | ".join(f"hsm keytool {step}" for step in steps))
 
-    assert output == "Certificate reply was installed in keystore\n"
+    assert output.endswith("Certificate reply was installed in keystore\n")
     assert "Owner: CN=new\nIssuer: CN=issuer" in entries(kept)
 
 
@@ -113,6 +113,33 @@ def test_a_call_with_a_question_holds_its_dialogue(signer, answer, result):
         tool.answer("Enter keystore password:", f"{STOREPASS}\n")
         tool.answer("[no]:", f"{answer}\n")
         assert result in tool.end()
+
+
+def test_a_script_that_waits_for_the_prompt_before_a_certificate_gets_it(signer):
+    with WaitingTool(signer, "keytool", *TRUST, "-noprompt") as tool:
+        tool.answer("Enter keystore password:", f"{STOREPASS}\n{(signer.folder / 'ca.pem').read_text()}")
+        tool.input.close()
+        assert "Certificate was added" in tool.end()
+
+
+def test_a_piped_certificate_that_nobody_can_trust_is_a_failure(signer):
+    certificate = (signer.folder / "ca.pem").read_text()
+
+    assert "Add -noprompt." in signer.keytool(*TRUST, answers=certificate, code=1)
+
+
+def test_giving_up_on_a_file_with_another_password_is_a_failure(signer):
+    tools = signer.changed(HSMBRIDGE_KEYSTORE_PASSWORD=OTHER)
+
+    output = tools.keytool("-J-Duser.language=de", "-certreq", "-alias", "signer", *FILE, code=1)
+
+    assert "keys.p12 could not be read with the password in HSMBRIDGE_KEYSTORE_PASSWORD" in output
+
+
+def test_declining_a_certificate_for_a_new_file_is_no_failure(signer):
+    command = ("-importcert", "-file", "ca.pem", "-keystore", "new.p12", *FILE[2:])
+
+    assert "was not added" in signer.keytool(*command, answers=f"{OTHER}\n{OTHER}\nno\n")
 
 
 def test_a_new_password_follows_the_old_one(signer):

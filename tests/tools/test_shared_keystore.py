@@ -98,6 +98,25 @@ def test_another_type_of_keystore_is_not_overwritten(tools):
     assert subjects(tools) == {"CN=new"}
 
 
+def test_a_conversion_in_place_keeps_a_copy_and_overwrites_no_change(tools):
+    store = ("-keystore", "keys.p12", "-storetype", "JKS", "-storepass", STOREPASS, "-keypass", STOREPASS)
+    convert = ("-importkeystore", "-srckeystore", "keys.p12", "-destkeystore", "./keys.p12", "-deststoretype", "PKCS12")
+    tools.stock("keytool", *EC_PAIR, *store)
+    (tools.folder / "keys.p12.old").touch()
+
+    with WaitingTool(tools, "keytool", *convert) as tool:
+        tool.answer("Enter source keystore password:")
+        tools.stock("keytool", *EC_PAIR, *store, "-alias", "late", "-dname", "CN=late")
+        tool.answer("Enter source keystore password:", f"{STOREPASS}\n")
+        assert "meanwhile: repeat the command." in tool.end(1)
+
+    before = (tools.folder / "keys.p12").read_bytes()
+    assert 'keys.p12.old2"' in tools.keytool(*convert, "-srcstorepass", STOREPASS)
+    assert subjects(tools) == {"CN=new", "CN=late"}
+    assert (tools.folder / "keys.p12.old2").read_bytes() == before
+    assert files(tools) == ["keys.p12", "keys.p12.old", "keys.p12.old2"]
+
+
 def test_the_next_command_removes_the_drafts_of_a_killed_one(tools):
     with WaitingTool(tools, "keytool", *ASKING_PAIR, *STORE) as tool:
         tool.answer(QUESTION)

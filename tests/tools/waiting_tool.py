@@ -1,5 +1,6 @@
 """A tool under a parent that leaves its standard input open, as Java's ProcessBuilder and Node's exec do."""
 
+import io
 import os
 import select
 
@@ -9,10 +10,11 @@ from support.waiting import PATIENCE
 
 
 class WaitingTool:
-    """``hsmbridge keytool`` or ``jarsigner``. Its input ends only when the block does."""
+    """``hsmbridge keytool`` or ``jarsigner``. Its ``input`` stays open until the block ends."""
 
     def __init__(self, tools: Tools, tool: str, *arguments: str) -> None:
-        their_input, self._input = os.pipe()
+        their_input, our_input = os.pipe()
+        self.input = io.FileIO(our_input, "w")
         self._output, their_output = os.pipe()
         command = ["-m", "bridge.cli", tool, *QUICK, *arguments]
         streams = {"stdin": their_input, "stdout": their_output, "stderr": their_output}
@@ -27,14 +29,14 @@ class WaitingTool:
     def __exit__(self, *_: object) -> None:
         self.process.kill()
         self.process.wait(PATIENCE)
-        os.close(self._input)
+        self.input.close()
         os.close(self._output)
 
     def answer(self, prompt: str, text: str = "") -> None:
         """Wait for a prompt, and then write the text."""
         while prompt not in self.shown:
             assert self._read(), f"no prompt {prompt!r} in {self.shown!r}"
-        os.write(self._input, text.encode())
+        self.input.write(text.encode())
 
     def end(self, code: int = 0) -> str:
         """Wait for the end with an exit code, and return the output."""

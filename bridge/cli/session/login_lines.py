@@ -29,7 +29,7 @@ _STATEMENT = re.compile(
 _LITERAL = re.compile(r"""(?:'[^']*'|"(?:[^"\\$`]|\\[^$`])*+"|\\.|[^'"\\$`])*+""")
 """A word without variables and commands."""
 
-_ANY_ASSIGNMENT = re.compile(r"(?:^|[\s;:'\"])(\w+)[ \t]*=")
+_ANY_ASSIGNMENT = re.compile(r"(?:^|[\s;:])(\w+)[ \t]*=")
 _PLAIN_EXPORT = re.compile(r"(?:\[ -n \S+ \] \|\| )?export (\w+)=")
 
 
@@ -152,7 +152,7 @@ def obstacle_to(lines: Sequence[Line], name: str) -> tuple[Line, str] | None:
 
     for line in counting:
         if line.span is None:
-            return line, f"it is not one value with matching quotes. {rewrite}"
+            return line, f"it has more than one value or command, or an open quote. {rewrite}"
         if line.value is None:
             return line, f"only a shell can compute its value. {rewrite}"
     if counting:
@@ -161,5 +161,6 @@ def obstacle_to(lines: Sequence[Line], name: str) -> tuple[Line, str] | None:
     for line in active:
         if line.form is Form.INDENTED:
             other = next(each for each in active if each is not line)
-            return line, f"it is indented, and line {other.number} sets it too. Remove the indent of the right one."
+            why = f"it is indented or has extra spaces, and line {other.number} sets it too."
+            return line, f"{why} Begin the right line with `export {name}=`."
     return active[-1], f"it is not a plain export. {rewrite}"

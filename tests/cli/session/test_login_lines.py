@@ -128,14 +128,17 @@ def test_a_password_that_cannot_be_renewed_gets_a_warning(tmp_path, capsys):
     ("line", "cause"),
     [
         ('export HSM_PASSWORD="$secret"', "only a shell can compute its value"),
-        ("export HSM_PASSWORD='secret", "it is not one value with matching quotes"),
-        ("export HSM_PASSWORD=secret\\", "it is not one value with matching quotes"),
-        ("export HSM_PASSWORD=top secret", "it is not one value with matching quotes"),
+        ("export HSM_PASSWORD='secret", "it has more than one value or command, or an open quote"),
+        ("export HSM_PASSWORD=secret\\", "it has more than one value or command, or an open quote"),
+        ("export HSM_PASSWORD=top secret", "it has more than one value or command, or an open quote"),
         ("export HSM_PASSWORD=", "its value is empty"),
         ("HSM_PASSWORD=secret", "it is not a plain export"),
         ("export HSM_PASSWORD = secret", "it is not a plain export"),
         ("export OTHER=1 HSM_PASSWORD=secret", "it is not a plain export"),
-        (" export HSM_PASSWORD=secret\r\n export HSM_PASSWORD=secret", "it is indented, and line 6 sets it too"),
+        (
+            " export HSM_PASSWORD=secret\r\n export HSM_PASSWORD=secret",
+            "it is indented or has extra spaces, and line 6 sets it too",
+        ),
     ],
 )
 def test_an_unusable_line_is_named_without_its_value(home, line, cause):
