@@ -12,6 +12,7 @@ from bridge.cluster.clone_lookup import free_address
 from bridge.cluster.cluster import Cluster
 from bridge.cluster.identifiers import new_identifier, select_hsm, with_identifier
 from bridge.cluster.key_sync import delete_objects, replace_tokens, synchronise
+from bridge.cluster.token_serial import keep_token_serial
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.state.membership import Membership, Power
@@ -153,6 +154,7 @@ def renew(cluster: Cluster, identifier: str) -> None:
 def _manage(cluster: Cluster) -> Iterator[None]:
     with cluster.exclusive_access():
         _clear_removed(cluster)
+        keep_token_serial(cluster)
         yield
 
 

@@ -55,6 +55,7 @@ class ForwardingSession(Session, ABC):
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)
     hsms = forward(Session.hsms)
+    token_serial = forward(Session.token_serial)
     partial_keys = forward(Session.partial_keys)
     partial_users = forward(Session.partial_users)
     unequal_users = forward(Session.unequal_users)

@@ -54,8 +54,8 @@ class Application(ObjectCalls, Operations):
         self._is_first_release = True
 
     def describe(self, _session: int) -> object:
-        """Return the HSM's ``CK_TOKEN_INFO``; the module adds its session counts."""
-        serial = str(self._session.hsm_info()["serial-number"])
+        """Return the cluster's ``CK_TOKEN_INFO``; the module adds its session counts."""
+        serial = self._session.token_serial().hex().upper()
         flags = _TOKEN_FLAGS
         if self._standard:
             flags |= CkfToken.USER_PIN_INITIALIZED  # NSS needs it, and AWS's library does not set it

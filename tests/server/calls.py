@@ -39,7 +39,7 @@ SIGNATURES = _by_method(
 MANAGEMENT = _by_method(
     {
         "": "mfaToken users quorumValues tokens timeouts hsmInfo hsms partialAnchors partialUsers unequalUsers "
-        "settings trustAnchors mtlsEnforcement lineage certificates",
+        "settings trustAnchors mtlsEnforcement lineage certificates tokenSerial",
         "string string string": "recordFailure withdrawAddition",
         "array": "importKeys partialKeys",
         "boolean": "deleteTokens",

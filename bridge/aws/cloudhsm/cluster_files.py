@@ -14,6 +14,7 @@ from bridge.aws.core.records import Place
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.cluster.token_serial import token_serial
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.state.membership import Membership, Power
@@ -21,7 +22,7 @@ from bridge.production.collection import record_twin
 from bridge.store import Passphrase, create_unactivated_home, passphrase_from_environment
 from bridge.store.backup import Backup, seal, unseal
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, IDENTITY, KEY, MASTER_KEY, SERVICE
+from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, IDENTITY, KEY, MASTER_KEY, SERVICE, TOKEN_SERIAL
 from bridge.store.disk.private_files import draft_of, make_folder, replace_file, sync
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.passphrase import KEY_BYTES
@@ -181,8 +182,13 @@ class Homes:
             secret = self.secret(self._backups).hex()
             replace_file(self._backups / name, seal(contents, secret, _ignore_progress, random=True))
 
-    def restore(self, cluster: str, name: str, hsm_type: HsmType, hsm: Membership) -> None:
-        """Create a cluster's home with one HSM from a backup."""
+    def token_serial(self, cluster: str) -> bytes:
+        """Return the serial number of a cluster's PKCS#11 token."""
+        with closing(self.open(cluster)) as opened:
+            return token_serial(opened)
+
+    def restore(self, cluster: str, name: str, hsm_type: HsmType, hsm: Membership, serial: bytes = b"") -> None:
+        """Create a cluster's home with one HSM from a backup; ``serial`` is its token's, if it has had an HSM."""
         if self.devices(cluster):
             return
 
@@ -193,8 +199,12 @@ class Homes:
             if record[0] == SETTINGS_NAME:
                 records[index] = settings
 
+        files = dict(found.files)
+        if serial:
+            files[TOKEN_SERIAL] = serial
+
         backups.restore(
-            replace(found, records=records),
+            replace(found, records=records, files=files),
             self.folder(cluster),
             self.passphrase(),
             _ignore_progress,

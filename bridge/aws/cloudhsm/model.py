@@ -56,6 +56,7 @@ class ClusterBasics(TypedDict):
     _activated_at: NotRequired[float]  # when the activation was noticed
     _before: NotRequired[str]  # the HSM type before the last migration or rollback
     _limited: NotRequired[Literal[True]]  # a migration has put the HSMs in limited-write mode
+    _token_serial: NotRequired[str]  # in hexadecimal; from the deletion of the last HSM, for the next one
     _port: NotRequired[int]  # where other machines reach the cluster
 
 

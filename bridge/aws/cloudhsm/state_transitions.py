@@ -218,7 +218,8 @@ class StateTransitions(BackupRetention):
                 current_cluster["Certificates"] = certificates
         elif not devices:
             backup = self.last_backup(place, cluster) or identifier
-            self.homes.restore(identifier, backup, hsm_type, membership)
+            serial = bytes.fromhex(cluster.get("_token_serial", ""))
+            self.homes.restore(identifier, backup, hsm_type, membership, serial)
         elif hsm["HsmId"] not in {device.membership.identifier for device in devices}:
             self.back_up(place, cluster, now)
             self.homes.add(identifier, membership)
@@ -244,6 +245,9 @@ class StateTransitions(BackupRetention):
             else:
                 # The cluster's next HSM restores this copy, even if the backup is deleted.
                 self.homes.back_up(identifier, identifier)
+                serial = self.homes.token_serial(identifier)
+                with self.editing(CLUSTER, place, cluster) as current:
+                    current["_token_serial"] = serial.hex()
                 with self.editing(HSM, place, hsm) as current_hsm:
                     current_hsm["_copied"] = True
 

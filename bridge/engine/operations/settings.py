@@ -66,6 +66,10 @@ class SettingsManagement(Part):
         """Describe each HSM of the cluster; a single HSM is a cluster too."""
         return [self.hsm_info()]
 
+    def token_serial(self) -> bytes:
+        """Return the serial number for PKCS#11: that of the cluster's first HSM, even after that HSM is gone."""
+        return self._hsm.identity
+
     def partial_keys(self, handles: Iterable[int]) -> list[int]:
         """Return those keys that are missing or different on some HSM."""
         return []

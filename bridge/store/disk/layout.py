@@ -23,6 +23,9 @@ from bridge.text import path_setting, setting
 MASTER_KEY = "master.key"
 GENERATION = "generation"  # the change counter
 
+# The serial number for PKCS#11, in binary, once the cluster's HSMs have changed.
+TOKEN_SERIAL = "token-serial"  # noqa: S105 - the name of a file
+
 # `hsmbridge configure` writes these two.
 CONFIG_FILE = RULES["file.java_config"]
 C_FILE = RULES["file.c_config"]

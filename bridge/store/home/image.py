@@ -23,7 +23,7 @@ from bridge.store.database.ledger import read_hsm, reseal, update_hsm
 from bridge.store.database.records import Row
 from bridge.store.database.schema import INSERT
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import MASTER_KEY
+from bridge.store.disk.layout import MASTER_KEY, TOKEN_SERIAL
 from bridge.store.disk.private_files import make_folder, write_new
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.masked_objects import MaskingKey
@@ -60,7 +60,7 @@ class HomeImage:
         with translate_errors(home):
             self._master_key = read_master_key(home, lambda: None)
             self._hsms = [self._read_hsm(folder) for folder in hsm_folders(home)]
-            files = (file for file in home.iterdir() if file.is_file() and file.name != DATABASE)
+            files = (file for file in home.iterdir() if file.is_file() and file.name not in (DATABASE, TOKEN_SERIAL))
             self._files = {file.name: file.read_bytes() for file in files}
         self.size = sum(len(hsm.database) for hsm in self._hsms)
 

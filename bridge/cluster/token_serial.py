@@ -1,0 +1,39 @@
+"""The serial number of the one PKCS#11 token that a cluster is.
+
+Clients keep it in the URIs of keys (RFC 7512), and compare it at each use. So it must not depend on which HSM answers.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from bridge.cluster.hsm_group import HsmGroup
+from bridge.engine.state.membership import Power
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import TOKEN_SERIAL
+from bridge.store.disk.private_files import replace_file
+
+
+def token_serial(cluster: HsmGroup) -> bytes:
+    """Return the number that :func:`keep_token_serial` has kept, or else the serial number of the oldest HSM.
+
+    Raises:
+        HsmError: as :func:`translate_errors`.
+    """
+    # Read the file last: another process writes it before it removes the oldest HSM.
+    oldest = min(cluster.all(), key=lambda hsm: (hsm.membership.power is Power.REMOVED, hsm.membership.number))
+    with translate_errors(cluster.home), suppress(FileNotFoundError):
+        return (cluster.home / TOKEN_SERIAL).read_bytes()
+    return oldest.identity
+
+
+def keep_token_serial(cluster: HsmGroup) -> None:
+    """Make the present number outlast its HSM. The caller has the cluster's lock.
+
+    Raises:
+        HsmError: as :func:`translate_errors`.
+    """
+    file = cluster.home / TOKEN_SERIAL
+    with translate_errors(cluster.home):
+        if not file.exists():
+            replace_file(file, token_serial(cluster))
