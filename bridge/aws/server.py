@@ -51,6 +51,7 @@ from bridge.system.process_privacy import forget_secrets
 _log = logging.getLogger(__name__)
 
 _TIMER_SECONDS = 1.0
+_FIRST_RUN_SECONDS = 15.0  # a cluster that hangs must not keep the server from starting
 
 _STS = re.compile(r"sts(?:\.([a-z0-9-]+))?\.amazonaws\.com")
 """Host names that no web page has. Servers such as Vault forward requests that their clients signed for them."""
@@ -190,16 +191,17 @@ class _Server:
 
         address = Address(*self._listener.getsockname()[:2])
         interfaces = Interfaces(self._home, address, self._options)
-        if self._options.hsm_ports or self._options.ready:
-            _run_tasks(interfaces.timer_tasks)  # so the HSMs are reachable as soon as the server is
 
-        self._lock.write_record(self._server_info(address))
-        _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
-
+        has_run = threading.Event()
         stopped = threading.Event()
-        timer = threading.Thread(target=_run_timer, args=(interfaces.timer_tasks, stopped))
+        timer = threading.Thread(target=_run_timer, args=(interfaces.timer_tasks, has_run, stopped))
         timer.start()
         try:
+            # So the HSMs are reachable as soon as the server is.
+            has_run.wait(_FIRST_RUN_SECONDS)
+            self._lock.write_record(self._server_info(address))
+            _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
+
             HttpServer(interfaces.app, ready, self._lock.is_wanted).serve_at(self._listener)
         finally:
             stopped.set()
@@ -246,8 +248,11 @@ def _is_own_host(address: Address, tests: bool, name: str) -> bool:
     return not tests or is_private(name) or name == published_address().host.lower()
 
 
-def _run_timer(tasks: Iterable[Callable[[], None]], stopped: threading.Event) -> None:
-    """Run the tasks that need no request, such as creating HSMs and daily backups."""
+def _run_timer(tasks: Iterable[Callable[[], None]], has_run: threading.Event, stopped: threading.Event) -> None:
+    """Run the tasks that need no request, such as creating HSMs and daily backups; set ``has_run`` after one round."""
+    _run_tasks(tasks)
+    has_run.set()
+
     while not stopped.wait(_TIMER_SECONDS):
         _run_tasks(tasks)
 

@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, LOG, RECORD, STOP, is_served
@@ -57,19 +58,33 @@ def wait_until_answering(home: Path) -> bool:
     )
 
 
+def running_record(home: Path) -> dict[str, Any]:
+    """Return the status file of the daemon that serves a home; empty if none does, or it is still starting.
+
+    Raises:
+        OSError: if the lock cannot be read.
+    """
+    if not is_served(home):
+        return {}
+
+    record: dict[str, Any] = {}
+    with suppress(FileNotFoundError, PermissionError):  # the second while Windows replaces it
+        record = json.loads((home / RECORD).read_text())
+
+    # A daemon listens a moment before it writes its record. Until then the record may be that of a killed one.
+    pid, _, _ = (home / LOCK).read_text().partition(":")
+    if str(record.get("pid")) != pid:
+        return {}
+    return record
+
+
 def stop_if_on_demand(home: Path) -> bool:
     """Stop a home's daemon if a program started it; return whether another one can be started now."""
     if not wait_until_answering(home):
         return True
 
     for _ in _poll(_START_SECONDS):
-        record = {}
-        with suppress(FileNotFoundError, PermissionError):  # the second while Windows replaces it
-            record = json.loads((home / RECORD).read_text())
-
-        # A daemon listens a moment before it writes its record. Until then the record may be that of a killed one.
-        pid, _, _ = (home / LOCK).read_text().partition(":")
-        if str(record.get("pid")) == pid:
+        if record := running_record(home):
             on_demand = record.get("on-demand") is True
             if on_demand:
                 stop(home)

@@ -19,6 +19,17 @@ PORT = int(RULES["server.default_port"])
 _log = logging.getLogger(__name__)
 
 
+def hsm_addresses(home: Path) -> dict[Address, str]:
+    """Return the addresses of a cluster's running HSMs, by the place where each must listen on this machine.
+
+    Raises:
+        HsmError: as :func:`devices`.
+        OSError: as :func:`reachable_address`.
+    """
+    running = [each.membership.address for each in devices(home) if each.membership.power is Power.ON]
+    return {Address(*reachable_address(address, PORT)): address for address in running}
+
+
 class HsmListeners:
     """Keeps a listener at the address of each running HSM, if their cluster has a certificate.
 
@@ -54,12 +65,9 @@ class HsmListeners:
         return before != self._listeners
 
     def _wanted(self) -> dict[Address, str]:
-        """Return the addresses of the running HSMs, by the place where each must listen on this machine."""
         if self._disabled or not (self._home / IDENTITY / CERTIFICATE).exists():
             return {}
-
-        running = [each.membership.address for each in devices(self._home) if each.membership.power is Power.ON]
-        return {Address(*reachable_address(address, PORT)): address for address in running}
+        return hsm_addresses(self._home)
 
     def _listen(self, place: Address, address: str) -> None:
         try:

@@ -302,7 +302,7 @@ def test_timer_survives_failing_tasks(monkeypatch, caplog):
             raise failures.pop()
         ended.set()
 
-    server._run_timer([step], ended)
+    server._run_timer([step], threading.Event(), ended)
     assert [record.message for record in caplog.records] == ["resources could not be changed"] * 2
 
 

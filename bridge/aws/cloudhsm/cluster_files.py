@@ -22,7 +22,16 @@ from bridge.production.collection import record_twin
 from bridge.store import Passphrase, create_unactivated_home, passphrase_from_environment
 from bridge.store.backup import Backup, seal, unseal
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, IDENTITY, KEY, MASTER_KEY, SERVICE, TOKEN_SERIAL
+from bridge.store.disk.layout import (
+    CERTIFICATE,
+    CLUSTERS,
+    IDENTITY,
+    KEY,
+    MASTER_KEY,
+    SERVICE,
+    TOKEN_SERIAL,
+    initialized_homes,
+)
 from bridge.store.disk.private_files import draft_of, make_folder, replace_file, sync
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.passphrase import KEY_BYTES
@@ -77,7 +86,7 @@ class Homes:
 
     def initialized_homes(self) -> list[Path]:
         """Return the homes of the initialized clusters, which have a certificate."""
-        return [path.parents[1] for path in self.home.glob(f"{CLUSTERS}/cluster-*/{IDENTITY}/{CERTIFICATE}")]
+        return initialized_homes(self.home)
 
     def devices(self, cluster: str) -> Sequence[Device]:
         """Return the HSMs of a cluster; none if it has no home."""

@@ -52,13 +52,18 @@ class ServerInfo(Switches):
     variables: Mapping[str, str]  # for the environment of its clients
 
 
+def aws_path(home: Path) -> Path:
+    """Return the path of a home's folder ``aws``, for commands that must create nothing."""
+    return home.resolve() / SERVICE
+
+
 def aws_folder(home: Path) -> Path:
     """Return the folder ``aws`` of a home, creating both if necessary.
 
     Raises:
         HsmError: if they cannot be created.
     """
-    folder = home.resolve() / SERVICE
+    folder = aws_path(home)
     with translate_errors(home):
         make_folder(folder)
     return folder

@@ -65,14 +65,23 @@ class Options(NamedTuple):
     clients: Clients | None = None
 
 
+def path_of(home: Path) -> Path:
+    """Return the path of the proxy's folder in a home, for commands that must create nothing.
+
+    Raises:
+        HsmError: if there is no HSM in ``home``.
+    """
+    require_home(home)
+    return home.resolve() / _FOLDER
+
+
 def folder_of(home: Path) -> Path:
     """Return the proxy's folder in a home, creating it if needed.
 
     Raises:
         HsmError: if there is no HSM in ``home``, or the disk fails.
     """
-    require_home(home)
-    folder = home.resolve() / _FOLDER
+    folder = path_of(home)
     with translate_errors(home):
         make_private_folder(folder, exist_ok=True)
     return folder

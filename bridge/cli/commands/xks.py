@@ -75,9 +75,9 @@ def xks(
     if (certificate is None) != (key is None) or (client_ca is None) != (client_name is None):
         raise click.UsageError("Use --certificate together with --key, and --client-ca with --client-name.")
 
-    from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, create_launcher, folder_of
+    from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, create_launcher, path_of
 
-    folder = folder_of(hsm_home())
+    folder = path_of(hsm_home())
     if stop:
         if not control.stop(folder):
             click.echo("hsmbridge: No proxy runs.", err=True)

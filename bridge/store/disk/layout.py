@@ -192,6 +192,11 @@ def not_empty_error(home: Path) -> HsmError:
     )
 
 
+def initialized_homes(home: Path) -> list[Path]:
+    """Return the homes of a default home's initialized clusters, which have a certificate."""
+    return [path.parents[1] for path in home.glob(f"{CLUSTERS}/cluster-*/{IDENTITY}/{CERTIFICATE}")]
+
+
 def require_home(home: Path) -> None:
     """Check that a folder is a home of this user.
 

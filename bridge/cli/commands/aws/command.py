@@ -18,8 +18,16 @@ from bridge.aws.core.clock import Clock
 from bridge.aws.core.findings import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.core.names import SERVICES
 from bridge.aws.http.published_address import published_address, published_url
-from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, container_prefix, read_server_info
+from bridge.aws.http.server_files import (
+    ServerInfo,
+    aws_folder,
+    aws_path,
+    container_hint,
+    container_prefix,
+    read_server_info,
+)
 from bridge.aws.iam.identities import region_variable, twin_place
+from bridge.cli.commands.aws.cluster_daemons import stop_daemons, wait_for_hsms
 from bridge.cli.commands.aws.control import control
 from bridge.cli.commands.aws.identities import identities, open_database
 from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
@@ -139,8 +147,8 @@ def aws(
     """Serve AWS's own API to its CLI, its SDKs and Terraform.
 
     Starts a background server, unless one is running, and prints the variables that point AWS's clients to it. On a
-    terminal, it also prints a one-time link to the console. The server's files are in the home's folder aws, where
-    cloudtrail.jsonl logs all calls.
+    terminal, it also prints a one-time link to the console. It returns when the HSMs of the clusters answer, or else
+    with a warning. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
 
     The first user is admin of account 111122223333, and has all permissions. Its access key is in aws/credentials,
     which only you can read. Requests need a signature or a trusted web identity; only the jars are public. Web pages of
@@ -183,11 +191,10 @@ def aws(
         )
 
     if stop:
-        if not stop_server(aws_folder(default_home())):
-            click.echo("hsmbridge: No server runs.", err=True)
+        _stop(default_home())
         return
     if status:
-        _show_status(context, aws_folder(default_home()))
+        _show_status(context, aws_path(default_home()))
         return
 
     as_aws = strictness_from_env()
@@ -214,7 +221,20 @@ def aws(
         info = launcher.start(reuse=not has_options)
 
     _require_options(info, as_aws, any_principal)
+    wait_for_hsms(default_home())
     _print_variables(info, services)
+
+
+def _stop(home: Path) -> None:
+    """Stop the server, and the daemons of its clusters, also if it was killed."""
+    folder = aws_path(home)
+    was_running = stop_server(folder)
+    if not was_running:
+        click.echo("hsmbridge: No server runs.", err=True)
+
+    # Only a killed server leaves its record behind.
+    if was_running or (folder / home_lock.RECORD).exists():
+        stop_daemons(home)
 
 
 def _announce(info: ServerInfo, services: Sequence[str], *, ready: bool) -> None:
@@ -371,7 +391,7 @@ _timeout_option = click.option(
 
 
 def _wait_for_server(seconds: float) -> ServerInfo:
-    folder = aws_folder(default_home())
+    folder = aws_path(default_home())
     if seconds > _SILENT_SECONDS:
         with suppress(HsmError):
             return read_server_info(folder, timeout=_SILENT_SECONDS)

@@ -6,7 +6,7 @@ import sys
 
 import click
 
-from bridge.cli.commands.aws.identities import open_database
+from bridge.cli.commands.aws.identities import existing_database
 from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.selection import home_option
 from bridge.cli.terminal.help import environment
@@ -39,9 +39,9 @@ def control() -> None:
     from bridge.testing.first_cluster_server import FirstClusterServer, exclusive_control
 
     forget_secrets(but_passphrase=True)
-    with exit_on_signals(), open_database() as records:
-        first = load_first_cluster(records)
-        if first is None or not first["ready"]:
+    with exit_on_signals(), existing_database() as records:
+        first = None if records is None else load_first_cluster(records)
+        if records is None or first is None or not first["ready"]:
             raise HsmError(
                 ReturnCode.TOKEN_NOT_PRESENT, "There is no first cluster: run `hsmbridge aws --ready` in a new home."
             )

@@ -13,7 +13,7 @@ import click
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.findings import Findings, allows_any_principal
 from bridge.aws.core.records import Records
-from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
+from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, aws_path, container_hint, read_server_info
 from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.iam.model import PROVIDER, ROLE, Policy
 from bridge.aws.iam.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
@@ -37,17 +37,33 @@ _MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
 
 @contextmanager
 def open_database() -> Iterator[Records]:
-    """Open the server's database."""
+    """Open the server's database, creating it and the home if necessary."""
     folder = aws_folder(default_home())
+    _warn_of_endpoint(folder)
+    with closing(Records(folder / DATABASE)) as records:
+        yield records
+
+
+@contextmanager
+def existing_database() -> Iterator[Records | None]:
+    """Open the server's database for a command that must create nothing; yield None if there is none."""
+    folder = aws_path(default_home())
+    _warn_of_endpoint(folder)
+    if not (folder / DATABASE).exists():
+        yield None
+        return
+
+    with closing(Records(folder / DATABASE)) as records:
+        yield records
+
+
+def _warn_of_endpoint(folder: Path) -> None:
     if setting("HSMBRIDGE_ENDPOINT") and not is_served(folder):
         click.echo(
             f"hsmbridge: This is for the server of {printable(folder)}, which does not run, "
             f"and not for the one that HSMBRIDGE_ENDPOINT names.{container_hint()}",
             err=True,
         )
-
-    with closing(Records(folder / DATABASE)) as records:
-        yield records
 
 
 def _account(option: str | None) -> str:
@@ -249,7 +265,10 @@ def remove_identity_provider(issuer: str, account: str | None) -> None:
 @home_command(identities, "list-users")
 def list_users() -> None:
     """List the users: name, account, access key."""
-    with open_database() as records:
+    with existing_database() as records:
+        if records is None:
+            return
+
         for user in Identities(records).users():
             keys = " ".join(user["access-keys"])
             click.echo(printable(f"{user['user']:24}{user['account']:16}{keys}").rstrip())
