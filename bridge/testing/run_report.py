@@ -12,6 +12,7 @@ from typing import Any
 
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import FAILED, Observation
+from bridge.engine.findings.rules.rule import JDK_TOOLS
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.locate.runs import named_run
 from bridge.production.code_versions import Code
@@ -46,11 +47,16 @@ def observations_in(home: Path, *, take: bool = False) -> Counter[Observation]:
 
 
 def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Observation]:
-    """Make a test the place of findings and failures that have none, and leave out what the fixtures choose."""
+    """Make a test the place of findings and failures that have none, and leave out what the fixtures choose.
+
+    The place of one in keytool or jarsigner gets the test after the tool's name.
+    """
     placed = Counter[Observation]()
     for each, count in observations.items():
         if not each.place and each.name in _PLACED_IN_TESTS:
             each = each._replace(place=test)
+        elif test and each.place in JDK_TOOLS and each.name in _PLACED_IN_TESTS:
+            each = each._replace(place=f"{each.place} from {test}")
         if each.name not in _CHOSEN_BY_FIXTURES:
             placed[each] += count
     return placed

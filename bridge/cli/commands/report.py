@@ -16,7 +16,7 @@ from bridge.cli.terminal.help import environment
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
-from bridge.engine.findings.rules.table import RULES_BY_INTERFACE
+from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.locate.runs import RUN, is_named, named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect, folders_of
@@ -337,3 +337,12 @@ def _table() -> Iterator[str]:
                 known = f"[{known}]({rule.source})"
             yield f"| {name} | {rule.use} | {rule.at_aws} | {_EFFECT_IN_TABLE[rule.effect]} | {known} | {rule.remedy} |"
         yield ""
+
+    yield "## What to do in keytool and jarsigner"
+    yield ""
+    yield "| finding | instead of the remedy above |"
+    yield "| --- | --- |"
+    for rule in FINDINGS.values():
+        if rule.in_tools:
+            yield f"| [{rule.name}](#{rule.name}) | {rule.in_tools} |"
+    yield ""

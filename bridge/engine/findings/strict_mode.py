@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.text import FALSE_WORDS, TRUE_WORDS, setting, strip_bom_and_newline
@@ -122,19 +123,20 @@ def record_finding(
     outcome = outcome_of(observations, strictness, name)
     observations.add(observation_of(name, detail, place, outcome))
     if outcome is Outcome.REFUSED:
-        raise strict_refusal(observations, name, detail)
+        raise strict_refusal(observations, name, detail, place)
 
 
-def strict_refusal(observations: ObservationCounts, name: str, detail: str) -> HsmError:
+def strict_refusal(observations: ObservationCounts, name: str, detail: str, place: str) -> HsmError:
     """Return the strict mode's error for a finding that is recorded."""
     rule = FINDINGS[name]
+    remedy = remedy_at(rule, [place], rule.remedy)
     evidence = Evidence.PROBED if observations.cluster_refuses(name) else rule.evidence
     # `(name` in the message is part of the protocol: Java's RefusalTexts matches it, and so do released jars.
     reference = f"({rule.name}, {evidence})"
     if evidence is Evidence.UNKNOWN:
-        message = f"The strict mode refuses a program that {rule.use} {reference}. {rule.remedy}."
+        message = f"The strict mode refuses a program that {rule.use} {reference}. {remedy}."
     else:
-        message = f"Like AWS, the strict mode refuses a program that {rule.use} {reference}. {rule.remedy}."
+        message = f"Like AWS, the strict mode refuses a program that {rule.use} {reference}. {remedy}."
 
     if rule.text:
         message = f"{rule.text.format(detail)}. {message}"

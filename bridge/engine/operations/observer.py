@@ -69,7 +69,7 @@ class Observer:
 
         self.observe(observation_of(name, detail, place, outcome), work)
         if outcome is Outcome.REFUSED:
-            raise strict_refusal(self.observations, name, detail)
+            raise strict_refusal(self.observations, name, detail, place)
 
     def observe(self, observation: Observation, work: Work | None) -> None:
         """Count a finding. If it is a refusal or a request, watch for what follows it."""

@@ -1,11 +1,13 @@
 """The findings of the JCE provider's algorithms and keys."""
 
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.keystore import ML_DSA_IN_TOOLS
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
 
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
+_WITHOUT_PROVIDER_NAME = "Leave out `-providerName`"
 _LISTED = guide("java-lib-supported_5")
 _MIGRATION = guide("java-lib-migrate_to_sdk5")
 
@@ -40,6 +42,7 @@ RULES = (
         remedy="Use `ML-DSA`, and name the set in the attributes",
         source=_LISTED,
         fact="java/MlDsaSetNames.java",
+        in_tools=ML_DSA_IN_TOOLS,
     ),
     FindingRule(
         name="ml-dsa-import",
@@ -50,6 +53,7 @@ RULES = (
         remedy="Generate them in the HSM, and verify others' signatures in software",
         source=_LISTED,
         fact="java/MlDsaImport.java",
+        in_tools=ML_DSA_IN_TOOLS,
     ),
     FindingRule(
         name="ml-dsa-in-clear",
@@ -70,6 +74,7 @@ RULES = (
         remedy="Use its name",
         source=_LISTED,
         fact="java/NamesByOid.java",
+        in_tools="Give `-sigalg` or `-keyalg` a name, such as `SHA256withRSA` or `RSA`",
     ),
     FindingRule(
         name="short-names",
@@ -90,6 +95,7 @@ RULES = (
         remedy="Do not name a provider for them",
         source=_LISTED,
         fact="java/ParametersOfAlgorithms.java",
+        in_tools=_WITHOUT_PROVIDER_NAME,
     ),
     FindingRule(
         name="missing-service",
@@ -99,6 +105,7 @@ RULES = (
         at_aws="`getInstance` fails, as here",
         remedy="Name no provider for it, unless the code falls back to the JDK by itself",
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/54",
+        in_tools=_WITHOUT_PROVIDER_NAME,
     ),
     FindingRule(
         name="provider-rule",
@@ -209,6 +216,7 @@ RULES = (
         remedy="Import the key once, with a `KeyFactory` or `SecretKeyFactory`",
         source=guide("ki-jce-sdk"),
         fact="java/SoftwareKeyInInit.java",
+        in_tools="Import the key with `keytool -importkeystore`, or do not make CloudHSM the first provider",
     ),
     FindingRule(
         name="clear-keys",
@@ -236,6 +244,10 @@ RULES = (
         at_aws="that provider gets no bytes of the key, and fails, as here",
         remedy="Pass CloudHSM to `getInstance`; or register it, name no provider, and set the key before parameters",
         source=guide("java-lib-configs-getencoded"),
+        in_tools=(
+            "To copy an extractable key to a file, first run `configure-jce "
+            "--enable-clear-key-extraction-in-software`. Any other key stays in the HSM"
+        ),
     ),
     FindingRule(
         name="rsa-without-exponent",

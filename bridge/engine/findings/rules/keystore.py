@@ -3,6 +3,11 @@
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
 
+ML_DSA_IN_TOOLS = (
+    "Use `-keyalg RSA`, or generate the key with `cloudhsm-cli`. "
+    "`hsmbridge certificate`, which AWS lacks, then makes its first certificate"
+)
+
 RULES = (
     FindingRule(
         name="provider-by-key-ec",
@@ -12,6 +17,7 @@ RULES = (
         at_aws="SunEC is chosen, and fails",
         remedy="Pass the provider to `Signature.getInstance`",
         fact="java/EcdsaWithoutProvider.java",
+        in_tools="Use a key that was made with `-keyalg RSA`",
     ),
     FindingRule(
         name="cloudhsm-first",
@@ -21,6 +27,7 @@ RULES = (
         at_aws="operations that name no provider then use the HSM, which is slower",
         remedy="Register it last, and name it in `getInstance`",
         source=guide("keystore-prerequisites_5"),
+        in_tools="Make it the last provider in `java.security`, or name it only with `-providerClass`",
     ),
     FindingRule(
         name="found-as-service",
@@ -29,6 +36,10 @@ RULES = (
         use="lets the JDK find the provider by its name, or loads its jar as a module",
         at_aws="the jar may declare neither",
         remedy="Put the jar on the class path, and name the provider's class",
+        in_tools=(
+            "Pass the jar with `-J-cp -JFILE`, and use `-providerClass "
+            "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider`, not the provider's name"
+        ),
     ),
     FindingRule(
         name="second-provider",
@@ -48,6 +59,7 @@ RULES = (
         at_aws="the jar unpacks its native library there; with noexec, SDK 5.6 did not start",
         remedy="Set `-Djava.io.tmpdir` to a writable folder that is not mounted noexec",
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/63",
+        in_tools="Pass `-J-Djava.io.tmpdir=FOLDER`, with a writable folder that is not mounted noexec",
     ),
     FindingRule(
         name="credentials-not-latin1",
@@ -99,6 +111,10 @@ RULES = (
         remedy="Give each key its own label",
         source=guide("java-lib-migrate_to_sdk5"),
         fact="java/PairWithOneLabel.java",
+        in_tools=(
+            "Give each key its own label. For a pair: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS "
+            "attr.class=public-key --name label --value ALIAS-public`"
+        ),
     ),
     FindingRule(
         name="alias-of-public-key",
@@ -118,6 +134,10 @@ RULES = (
         remedy="Add the chain under the key's label with `setKeyEntry`, or give the key the alias as its label",
         source=guide("keystore-third-party-tools_5"),
         fact="java/CertificateOfOtherAlias.java",
+        in_tools=(
+            "Give the key the certificate's alias as its label: `cloudhsm-cli key set-attribute --filter "
+            "attr.label=LABEL attr.class=private-key --name label --value ALIAS`"
+        ),
     ),
     FindingRule(
         name="key-without-label",
@@ -132,6 +152,10 @@ RULES = (
         ),
         fact="java/KeyWithoutLabel.java",
         text='The given alias "{}" does not match label ""',
+        in_tools=(
+            "Leave out `-providerName`, and do not make CloudHSM the first provider: keytool then generates in "
+            "software. Or generate the key with `cloudhsm-cli`"
+        ),
     ),
     FindingRule(
         name="entry-twice",
@@ -151,6 +175,7 @@ RULES = (
         at_aws="it stays a session key, and is gone when the program ends",
         remedy="Call `store` after `setKeyEntry`, if the key is needed after a restart",
         source=guide("alternative-keystore_5"),
+        in_tools="The command failed before it saved the keystore: correct that error, and repeat it",
     ),
     FindingRule(
         name="keytool-ec",
@@ -158,7 +183,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="runs keytool or jarsigner with an EC key other than Ed25519",
         at_aws="not supported",
-        remedy="Use an RSA key",
+        remedy="Use an RSA key, such as one that was made with `-keyalg RSA`",
         source=guide("known-issues-keytool-jarsigner_5"),
     ),
     FindingRule(
@@ -167,7 +192,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="lets keytool generate or import an ML-DSA key",
         at_aws="not supported",
-        remedy="Generate it with `cloudhsm-cli` or `KeyPairGenerator`, and add its chain with `setKeyEntry`",
+        remedy=ML_DSA_IN_TOOLS,
         source=guide("using_keystore_with_keytool_5"),
     ),
     FindingRule(
@@ -176,7 +201,10 @@ RULES = (
         evidence=Evidence.INFERRED,
         use="lets keytool generate or import a secret key other than AES or DESede",
         at_aws="not among the types that AWS lists for keytool",
-        remedy="Generate it with `cloudhsm-cli` or `KeyGenerator`",
+        remedy=(
+            "Use `-keyalg AES`, or generate the key with `cloudhsm-cli key generate-symmetric`. "
+            "Keep passwords in a file with `-storetype PKCS12`"
+        ),
         source=guide("create_key_keytool_5"),
         fact="java/StoreImportsHmacKey.java",
     ),
@@ -186,7 +214,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="lets `hsmbridge keytool` generate a key in the HSM",
         at_aws="keytool generates it in software; it stays extractable",
-        remedy="Generate it with `cloudhsm-cli` or in code",
+        remedy="For production, generate it with `cloudhsm-cli`, or try the JDK's own keytool",
         source=guide("create_key_keytool_5"),
     ),
     FindingRule(

@@ -1,6 +1,8 @@
-"""Remedies for findings inside libraries, where a team cannot change the call that the rule's own remedy is about."""
+"""Remedies for findings in libraries and tools, where a team cannot change the call that the usual one is about."""
 
 from collections.abc import Mapping, Sequence
+
+from bridge.engine.findings.rules.rule import JDK_TOOLS, FindingRule
 
 _REMEDIES: Mapping[str, Mapping[str, str]] = {
     "algorithm-parameters": {
@@ -28,10 +30,16 @@ _REMEDIES: Mapping[str, Mapping[str, str]] = {
 """For a finding, the remedy for each beginning of a place."""
 
 
-def remedy_at(name: str, places: Sequence[str], usual: str) -> str:
-    """Return the remedies that work at the places of a finding, each once; ``usual`` is that of its rule."""
-    of_libraries = _REMEDIES.get(name, {}).items()
-    remedies = [
-        next((remedy for library, remedy in of_libraries if place.startswith(library)), usual) for place in places
-    ]
+def remedy_at(rule: FindingRule, places: Sequence[str], usual: str) -> str:
+    """Return the remedies that work at the places of a finding, each once; ``usual`` is for all other places."""
+    remedies = [_special_remedy(rule, place) or usual for place in places]
     return ". ".join(dict.fromkeys(remedies)) or usual
+
+
+def _special_remedy(rule: FindingRule, place: str) -> str:
+    program, _, _ = place.partition(" from ")
+    if program in JDK_TOOLS:
+        return rule.in_tools
+
+    of_libraries = _REMEDIES.get(rule.name, {}).items()
+    return next((remedy for library, remedy in of_libraries if place.startswith(library)), "")

@@ -7,8 +7,8 @@ from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
 
 
-def _refusal(name: str, use: str, remedy: str, page: str) -> FindingRule:
-    return FindingRule(name, Effect.REFUSE, Evidence.DOCUMENTED, use, "refused", remedy, guide(page))
+def _refusal(name: str, use: str, remedy: str, page: str, in_tools: str = "") -> FindingRule:
+    return FindingRule(name, Effect.REFUSE, Evidence.DOCUMENTED, use, "refused", remedy, guide(page), in_tools=in_tools)
 
 
 RULES = (
@@ -17,12 +17,17 @@ RULES = (
         use="asks for an algorithm, parameter or function that CloudHSM lacks",
         remedy="Use one that AWS lists for your client",
         page="java-lib-supported_5",
+        in_tools="Leave out `-sigalg`, or give it one that AWS lists, such as `SHA256withRSA`",
     ),
     _refusal(
         name="unsupported-key",
         use="asks for a type, size or curve of key that CloudHSM lacks, or does not allow for that use",
         remedy="Use one that AWS lists for your client",
         page="pkcs11-key-types",
+        in_tools=(
+            "Use `-keyalg RSA -keysize 2048`, 3072 or 4096, or `-keyalg AES -keysize 256`. Keep other keys, and "
+            "passwords, in a file with `-storetype PKCS12`"
+        ),
     ),
     FindingRule(
         name="too-much-data",
@@ -37,12 +42,17 @@ RULES = (
             "HMAC": "Compute the HMAC of a hash of the data, also where you verify it",
             "Ed25519": "Sign and verify a hash of the data, or use Ed25519ph",
         },
+        in_tools="Use a key that was made with `-keyalg RSA`",
     ),
     _refusal(
         name="key-usage",
         use="uses a key for something that its attributes do not allow",
         remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`; for SunPKCS11, in `attributes(…)`",
         page="cloudhsm_cli-key-attributes",
+        in_tools=(
+            "Let the key sign: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS attr.class=private-key "
+            "--name sign --value true`"
+        ),
     ),
     _refusal(
         name="key-not-extractable",
@@ -79,6 +89,10 @@ RULES = (
         use="deletes or replaces a key through the KeyStore, or stores it under another alias than its label",
         remedy="Use the label as the alias, and delete a key with its `destroy()`",
         page="alternative-keystore_5",
+        in_tools=(
+            "Choose another alias, or delete the key with `cloudhsm-cli key delete`. To rename it, run `hsmbridge "
+            "keytool -changealias`, which prints the steps"
+        ),
     ),
 )
 

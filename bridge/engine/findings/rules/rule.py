@@ -7,6 +7,9 @@ from typing import NamedTuple
 
 from bridge.engine.errors import ReturnCode
 
+JDK_TOOLS = frozenset({"keytool", "jarsigner"})
+"""The places of findings in the JDK's own tools."""
+
 
 class Effect(StrEnum):
     """The effect of a finding in production."""
@@ -40,6 +43,7 @@ class FindingRule(NamedTuple):
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
         unless_refused: advice that is added to the remedy only if the program has not met the refusal.
         remedies: for some details, such as an algorithm, a remedy that replaces the general one.
+        in_tools: the remedy for a user of keytool or jarsigner, who has options and commands, and no code.
     """
 
     name: str
@@ -54,6 +58,7 @@ class FindingRule(NamedTuple):
     code: ReturnCode = ReturnCode.FUNCTION_NOT_SUPPORTED
     unless_refused: str = ""
     remedies: Mapping[str, str] = MappingProxyType({})
+    in_tools: str = ""
 
     def remedy_for(self, details: Iterable[str]) -> str:
         """Return the remedies that fit these details, each once."""

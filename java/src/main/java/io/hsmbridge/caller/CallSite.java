@@ -73,12 +73,12 @@ public final class CallSite {
 
   /**
    * Returns the program's nearest frame, the team's own if that is a library's, and the test that
-   * called them from another file.
+   * called them from another file. In keytool and jarsigner, it is the tool's name.
    */
   public String place() {
     List<StackFrame> program = programFrames();
     if (program.isEmpty()) {
-      return "";
+      return JdkTools.NAME;
     }
 
     StackFrame nearest = program.get(0);

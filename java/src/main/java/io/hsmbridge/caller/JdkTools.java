@@ -7,6 +7,11 @@ import java.util.Arrays;
  */
 public final class JdkTools {
 
+  /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
+  public static final String NAME =
+      System.getProperty("sun.java.command", "")
+          .replaceFirst("(?s)^(\\S*sun\\.security\\.tools\\.(\\w+)\\.Main)?.*", "$2");
+
   private static final String KEYTOOL = "sun.security.tools.keytool.Main";
   private static final String JARSIGNER = "sun.security.tools.jarsigner.Main";
 

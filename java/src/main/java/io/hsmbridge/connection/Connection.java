@@ -268,7 +268,8 @@ public final class Connection {
     jvmFindings.report(
         provider,
         deferred != null && deferred.isAsService(),
-        (name, detail) -> observer.found(name, detail, "", Work.NONE, ExceptionMapping::unchecked));
+        (name, detail) ->
+            observer.found(name, detail, JvmFindings.TOOL, Work.NONE, ExceptionMapping::unchecked));
   }
 
   public boolean hasLimits() {

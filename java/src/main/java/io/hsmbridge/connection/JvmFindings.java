@@ -1,6 +1,7 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.JdkProviderLoader;
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.OperatingSystem;
 import java.security.Provider;
@@ -15,9 +16,7 @@ import java.util.function.BiConsumer;
 public final class JvmFindings {
 
   /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
-  public static final String TOOL =
-      System.getProperty("sun.java.command", "")
-          .replaceFirst("(?s)^(\\S*sun\\.security\\.tools\\.(\\w+)\\.Main)?.*", "$2");
+  public static final String TOOL = JdkTools.NAME;
 
   /**
    * Whether {@code hsmbridge keytool}, and not the user, put the provider first, so that it

@@ -72,7 +72,8 @@ public final class ProviderSelectionGuard {
                         ? " is destroyed."
                         : " stays in the HSM, so only its own provider can use it. If that is registered, it lacks"
                             + " the algorithm, as for SHA-3, or has refused the key: choose another algorithm (-sigalg in"
-                            + " the JDK's tools), or see why with getInstance(algorithm, keyStore.getProvider())."
+                            + " the JDK's tools), or see why with `hsmbridge report` or with"
+                            + " getInstance(algorithm, keyStore.getProvider())."
                             + " Otherwise register it with Security.addProvider."))));
   }
 

@@ -129,7 +129,11 @@ public final class SoftwareKeys {
     String name = key == null ? "" : String.valueOf(key.getAlgorithm());
     Long type = PAIR_TYPES.containsKey(name) ? PAIR_TYPES.get(name) : secretType(name);
     if (type == null) {
-      String message = "The HSM cannot hold a key for " + name + ".";
+      String message =
+          "The HSM cannot hold a key for "
+              + name
+              + ". Choose an algorithm that it has, such as RSA or AES"
+              + " (-keyalg in keytool), or keep this in a keystore of the type PKCS12.";
       if (key != null) {
         throw Refusal.attach(
             "unsupported-key", name, importOf(key), new InvalidKeyException(message));

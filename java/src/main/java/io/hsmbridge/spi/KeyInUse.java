@@ -2,6 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
@@ -131,7 +132,8 @@ final class KeyInUse {
     if (isSoftwareSecret) {
       connection
           .observer()
-          .found("software-key-in-init", "", "", Work.NONE, ExceptionMapping::unchecked);
+          .found(
+              "software-key-in-init", "", JvmFindings.TOOL, Work.NONE, ExceptionMapping::unchecked);
     }
     try {
       return operation.apply(handle);

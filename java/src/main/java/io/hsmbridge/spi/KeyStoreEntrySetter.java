@@ -13,6 +13,7 @@ import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.HsmPublicKey;
 import io.hsmbridge.key.SoftwareKeys;
+import io.hsmbridge.locate.Locator;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -225,6 +226,10 @@ final class KeyStoreEntrySetter {
                   + Quoting.forShell(alias)
                   + "`."
               : "generate it with the alias as its label.";
+      // A new label alone would leave the certificates under the old alias.
+      if (JvmFindings.TOOL.equals("keytool") && !Locator.isHosted()) {
+        other = "run `hsmbridge keytool -changealias`, which prints the steps to rename a key.";
+      }
       throw Refusal.attach(
           "refused-entry",
           "setKeyEntry",
@@ -327,6 +332,10 @@ final class KeyStoreEntrySetter {
         "setKeyEntry",
         Work.NONE,
         new KeyStoreException(
-            "The alias \"" + Quoting.printable(alias) + "\" is in use by " + user + "."));
+            "The alias \""
+                + Quoting.printable(alias)
+                + "\" is in use by "
+                + user
+                + ". Choose another alias."));
   }
 }
