@@ -5,6 +5,7 @@ import signal
 import socket
 import tempfile
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 from typing import NamedTuple
@@ -12,15 +13,18 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from bridge.aws.cloudhsm.delays import DAY
 from bridge.aws.http.server_files import aws_path, read_server_info
 from bridge.cli.commands.aws import cluster_daemons
+from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.server import control
 from bridge.server.client import connect
 from bridge.server.home_lock import is_served
 from bridge.server.hsm_listeners import hsm_addresses
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, MASTER_KEY
-from support.aws.customer import Customer
+from support.aws.account import Clock
+from support.aws.customer import Customer, services_of_server
 from support.aws.served import Served
 from support.cli.command import run
 from support.waiting import until
@@ -72,6 +76,17 @@ def test_the_hsms_answer_also_if_the_server_ran_already(stopped):
         control.stop(stopped.cluster)
         server.run()
         assert stopped.answering_hsms() == stopped.addresses
+
+
+def test_a_backup_that_waits_for_a_lock_delays_no_daemon(stopped):
+    with (
+        services_of_server(stopped.home, in_threads=True) as services,
+        ThreadPoolExecutor() as timer,
+        InterProcessLock(stopped.cluster),
+    ):
+        first_round = timer.submit(services["cloudhsmv2"].run_due_tasks, Clock().now + 2 * DAY)
+        until(lambda: stopped.answering_hsms() == stopped.addresses, "the HSMs")
+        assert not first_round.done()
 
 
 def test_a_stop_ends_the_daemons_of_a_killed_server(stopped):

@@ -39,13 +39,18 @@ class StateTransitions(BackupRetention):
                 known |= {name for _, name, _ in self.records.scan(BACKUP)}
                 self.homes.delete_orphaned_backups(known)
                 self._started = True
+                # First of all, because a step can wait long for one cluster's lock.
+                self._serve_clusters()
 
             self._adopt_clusters(now)
             while self._run_due_steps(now):
                 pass
 
-            if self.daemons is not None:
-                self.daemons.serve(self.served_homes())
+            self._serve_clusters()
+
+    def _serve_clusters(self) -> None:
+        if self.daemons is not None:
+            self.daemons.serve(self.served_homes())
 
     def _run_due_steps(self, now: float) -> bool:
         """Run one step of each resource that is due. Return whether any has changed."""
