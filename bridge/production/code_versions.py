@@ -11,6 +11,8 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import suppress
 from pathlib import Path
 
+from bridge.engine.findings.rules.rule import JDK_TOOLS
+
 Versions = Mapping[str, Mapping[str, str]]
 """For a folder of classes, a jar or a source file: a digest of the :data:`WHOLE`, and one of some of its classes."""
 
@@ -63,6 +65,9 @@ class Code:
 def _classes_of(place: str, known: Set[str]) -> set[str]:
     """Return the known classes that a place names: its own with its package, and its test's by the file alone."""
     own, _, test = place.partition(" from ")
+    if own in JDK_TOOLS:
+        return _classes_of(test, known)
+
     caller = own.partition("(")[0].rpartition(".")[0].partition("$")[0]
     files = re.findall(r"(\w+)\.\w+:", test if caller in known else place)
     return {name for name in known if name != WHOLE and (name == caller or name.rpartition(".")[2] in files)}

@@ -79,6 +79,14 @@ def test_a_finding_outlasts_a_change_of_a_class_with_its_name_in_another_package
     assert check(file) == 3
 
 
+@pytest.mark.parametrize(("name", "code"), [("Signer", 0), ("Other", 3)])
+def test_a_finding_of_keytool_ends_with_the_class_of_its_test(file, classes, name, code):
+    RunReport().publish(counted([("keytool-ec", "", "keytool from shop.Signer.signs", 1)]))
+    (classes / f"{name}.class").write_text("second")
+    RunReport().publish(counted([SIGNED]))
+    assert check(file) == code
+
+
 @pytest.mark.parametrize(("removed", "code"), [("Signer*", 0), ("*", 3)])
 def test_a_finding_ends_with_its_class_but_not_with_a_clean_build(file, classes, removed, code):
     RunReport().publish(counted([REFUSED]))
