@@ -7,6 +7,7 @@ import pytest
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import ReturnCode
 from bridge.store.disk.layout import TOKEN_SERIAL
+from bridge.store.disk.sqlite import DATABASE
 from bridge.store.home.image import HomeImage
 from support.aws.customer import Customer
 from support.engine.samples import refused
@@ -45,6 +46,22 @@ def test_an_old_home_that_has_lost_its_first_hsm_keeps_the_number_of_the_other(c
 
     hsm_lifecycle.renew(cluster, second)
     assert serials(cluster) == {survivor}
+
+
+def test_an_old_home_keeps_the_number_when_its_first_hsm_is_damaged(home):
+    with closing(Cluster(home)) as cluster:
+        hsm_lifecycle.add(cluster)
+        (home / TOKEN_SERIAL).unlink()
+        before = serials(cluster)
+
+    (home / DATABASE).write_text("damaged")
+    with closing(Cluster(home)) as damaged:
+        assert serials(damaged) == before != {damaged.first().identity}
+
+
+def test_an_empty_file_counts_as_none(cluster, home, second):
+    (home / TOKEN_SERIAL).write_bytes(b"")
+    assert serials(cluster) == {cluster.first().identity}
 
 
 def test_there_is_no_number_while_no_hsm_answers(cluster):
