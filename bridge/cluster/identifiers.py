@@ -41,15 +41,21 @@ def with_identifier(membership: Membership, serial: bytes) -> Membership:
     return replace(membership, identifier=identifier, address=address)
 
 
-def devices(home: Path) -> Sequence[Device]:
+def devices(home: Path, *, skip_unreadable: bool = False) -> Sequence[Device]:
     """Return a cluster's HSMs in the order of their numbers.
 
     Raises:
-        HsmError: as :func:`device`, if one of them cannot be read.
+        HsmError: as :func:`device`, if one of them cannot be read and is not skipped.
     """
     existing = []
     for folder in hsm_folders(home):
-        found = device(folder)
+        try:
+            found = device(folder)
+        except HsmError:
+            if skip_unreadable:
+                continue
+            raise
+
         membership = with_identifier(found.membership, found.serial)
         if membership.power is not Power.REMOVED:
             existing.append(found._replace(membership=membership))

@@ -19,14 +19,15 @@ PORT = int(RULES["server.default_port"])
 _log = logging.getLogger(__name__)
 
 
-def hsm_addresses(home: Path) -> dict[Address, str]:
+def hsm_addresses(home: Path, *, skip_unreadable: bool = False) -> dict[Address, str]:
     """Return the addresses of a cluster's running HSMs, by the place where each must listen on this machine.
 
     Raises:
         HsmError: as :func:`devices`.
         OSError: as :func:`reachable_address`.
     """
-    running = [each.membership.address for each in devices(home) if each.membership.power is Power.ON]
+    hsms = devices(home, skip_unreadable=skip_unreadable)
+    running = [each.membership.address for each in hsms if each.membership.power is Power.ON]
     return {Address(*reachable_address(address, PORT)): address for address in running}
 
 
@@ -67,7 +68,12 @@ class HsmListeners:
     def _wanted(self) -> dict[Address, str]:
         if self._disabled or not (self._home / IDENTITY / CERTIFICATE).exists():
             return {}
-        return hsm_addresses(self._home)
+
+        try:
+            return hsm_addresses(self._home)
+        except HsmError:
+            # A damaged HSM must not silence the others. The error may pass, so no listener is closed meanwhile.
+            return dict.fromkeys(self._open, "") | hsm_addresses(self._home, skip_unreadable=True)
 
     def _listen(self, place: Address, address: str) -> None:
         try:

@@ -23,10 +23,11 @@ from bridge.server.home_lock import is_served
 from bridge.server.hsm_listeners import hsm_addresses
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, MASTER_KEY
+from bridge.store.disk.sqlite import DATABASE
 from support.aws.account import Clock
 from support.aws.customer import Customer, services_of_server
 from support.aws.served import Served
-from support.cli.command import run
+from support.cli.command import process, run
 from support.waiting import until
 
 pytestmark = pytest.mark.programs
@@ -97,6 +98,24 @@ def test_a_stop_ends_the_daemons_of_a_killed_server(stopped):
         assert is_served(stopped.cluster)
 
     assert not is_served(stopped.cluster)
+
+    try:
+        assert process(stopped.cluster, {}, "serve", "--on-demand").returncode == 0
+        assert run(stopped.home, {}, "aws", "--stop").exit_code == 0
+        assert is_served(stopped.cluster), "a program's daemon is not the server's"
+    finally:
+        control.stop(stopped.cluster)
+
+
+def test_a_damaged_hsm_gets_a_warning_and_the_other_answers(stopped, monkeypatch):
+    monkeypatch.setattr(cluster_daemons, "_LISTEN_SECONDS", 0.1)
+    (stopped.cluster / DATABASE).write_text("damaged")
+    with Served(stopped.home):
+        result = run(stopped.home, {}, "aws")
+        assert stopped.answering_hsms() == stopped.addresses[1:]
+
+    assert result.exit_code == 0
+    assert f"An HSM of {stopped.cluster.name} does not answer at its address." in result.stderr
 
 
 def test_a_cluster_that_cannot_be_served_gets_a_warning(stopped, monkeypatch):

@@ -21,7 +21,7 @@ _POLL_SECONDS = 0.02
 
 
 def wait_for_hsms(home: Path) -> None:
-    """Wait until the running HSMs of a home's initialized clusters answer; warn of each cluster that takes too long."""
+    """Wait until the running HSMs of a home's initialized clusters listen; warn of each cluster that takes too long."""
     clusters = initialized_homes(home)
     without_daemon = _wait_for_all(clusters, _has_daemon, _START_SECONDS)
     for cluster in without_daemon:

@@ -147,8 +147,8 @@ def aws(
     """Serve AWS's own API to its CLI, its SDKs and Terraform.
 
     Starts a background server, unless one is running, and prints the variables that point AWS's clients to it. On a
-    terminal, it also prints a one-time link to the console. It returns when the HSMs of the clusters answer, or else
-    with a warning. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
+    terminal, it also prints a one-time link to the console. It returns when the HSMs of the clusters take connections,
+    or else with a warning. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
 
     The first user is admin of account 111122223333, and has all permissions. Its access key is in aws/credentials,
     which only you can read. Requests need a signature or a trusted web identity; only the jars are public. Web pages of
@@ -233,8 +233,13 @@ def _stop(home: Path) -> None:
         click.echo("hsmbridge: No server runs.", err=True)
 
     # Only a killed server leaves its record behind.
-    if was_running or (folder / home_lock.RECORD).exists():
+    record = folder / home_lock.RECORD
+    if was_running or record.exists():
         stop_daemons(home)
+
+    # Later daemons belong to the programs that start them.
+    if record.exists() and not home_lock.is_served(folder):
+        record.unlink(missing_ok=True)
 
 
 def _announce(info: ServerInfo, services: Sequence[str], *, ready: bool) -> None:
