@@ -214,7 +214,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="lets `hsmbridge keytool` generate a key in the HSM",
         at_aws="keytool generates it in software; it stays extractable",
-        remedy="For production, generate it with `cloudhsm-cli`, or try the JDK's own keytool",
+        remedy="For production, generate it with `cloudhsm-cli`",
         source=guide("create_key_keytool_5"),
     ),
     FindingRule(
