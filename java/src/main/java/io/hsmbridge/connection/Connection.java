@@ -3,6 +3,7 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.CallSite;
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
@@ -269,7 +270,7 @@ public final class Connection {
         provider,
         deferred != null && deferred.isAsService(),
         (name, detail) ->
-            observer.found(name, detail, JvmFindings.TOOL, Work.NONE, ExceptionMapping::unchecked));
+            observer.found(name, detail, JdkTools.NAME, Work.NONE, ExceptionMapping::unchecked));
   }
 
   public boolean hasLimits() {

@@ -1,7 +1,6 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.JdkProviderLoader;
-import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.OperatingSystem;
 import java.security.Provider;
@@ -14,9 +13,6 @@ import java.util.function.BiConsumer;
  * unused providers.
  */
 public final class JvmFindings {
-
-  /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
-  public static final String TOOL = JdkTools.NAME;
 
   /**
    * Whether {@code hsmbridge keytool}, and not the user, put the provider first, so that it

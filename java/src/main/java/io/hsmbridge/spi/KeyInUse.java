@@ -1,8 +1,8 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
-import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
@@ -132,8 +132,7 @@ final class KeyInUse {
     if (isSoftwareSecret) {
       connection
           .observer()
-          .found(
-              "software-key-in-init", "", JvmFindings.TOOL, Work.NONE, ExceptionMapping::unchecked);
+          .found("software-key-in-init", "", JdkTools.NAME, Work.NONE, ExceptionMapping::unchecked);
     }
     try {
       return operation.apply(handle);

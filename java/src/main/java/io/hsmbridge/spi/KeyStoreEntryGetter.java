@@ -1,8 +1,8 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
-import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
@@ -109,7 +109,7 @@ final class KeyStoreEntryGetter {
                   + " `hsmbridge keys` lists them, and"
                   + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one."));
     }
-    if (all.size() > 1 && JvmFindings.TOOL.isEmpty()) {
+    if (all.size() > 1 && JdkTools.NAME.isEmpty()) {
       connection.recordFinding(
           "one-label-for-a-pair",
           "",

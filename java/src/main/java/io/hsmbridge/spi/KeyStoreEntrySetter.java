@@ -88,7 +88,7 @@ final class KeyStoreEntrySetter {
     }
     connection.observer().succeeded(work(alias));
 
-    if (JvmFindings.TOOL.equals("keytool") && JdkTools.isChangingKeyPassword()) {
+    if (JdkTools.NAME.equals("keytool") && JdkTools.isChangingKeyPassword()) {
       System.err.println(
           "Warning: -keypasswd changes nothing. The key \""
               + Quoting.printable(alias)
@@ -155,8 +155,8 @@ final class KeyStoreEntrySetter {
 
   static <E extends Exception> void reportEcInTool(
       Connection connection, Key key, Function<HsmException, E> exception) throws E {
-    if (!JvmFindings.TOOL.isEmpty() && key instanceof ECPrivateKey) {
-      connection.recordFinding("keytool-ec", JvmFindings.TOOL, exception);
+    if (!JdkTools.NAME.isEmpty() && key instanceof ECPrivateKey) {
+      connection.recordFinding("keytool-ec", JdkTools.NAME, exception);
     }
   }
 
@@ -227,7 +227,7 @@ final class KeyStoreEntrySetter {
                   + "`."
               : "generate it with the alias as its label.";
       // A new label alone would leave the certificates under the old alias.
-      if (JvmFindings.TOOL.equals("keytool") && !Locator.isHosted()) {
+      if (JdkTools.NAME.equals("keytool") && !Locator.isHosted()) {
         other = "run `hsmbridge keytool -changealias`, which prints the steps to rename a key.";
       }
       throw Refusal.attach(
@@ -309,7 +309,7 @@ final class KeyStoreEntrySetter {
 
   /** Reports a new key of a type that keytool does not bring into AWS's HSM. */
   private void reportTypeInKeytool(Key key) throws KeyStoreException {
-    if (!JvmFindings.TOOL.equals("keytool")) {
+    if (!JdkTools.NAME.equals("keytool")) {
       return;
     }
 
