@@ -163,14 +163,15 @@ def test_java_uses_the_names_of_the_table_of_findings():
     }
     named = {name for name in texts if "-" in name or name in FINDINGS} - set(Request)
     assert named <= FINDINGS.keys()
-    by_the_engine = {
+    in_python = {
         "cbc-unwrap-zero-iv",
         "clear-keys",
         "ecdh-plain-key",
+        "kept-login",
         "keystore-never-stored",
         "ml-dsa-import",
         "ml-dsa-in-clear",
         "tested-algorithm",
         "unwrap-without-trust",
     }
-    assert {row.name for row in RULES_BY_INTERFACE["JCE"]} - named == by_the_engine
+    assert {row.name for row in RULES_BY_INTERFACE["JCE"]} - named == in_python
