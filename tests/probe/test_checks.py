@@ -22,6 +22,7 @@ NAMED = {fact.finding: fact.name for fact in FACTS if fact.finding}
 
 NO_SAFE_CALL = {
     "credentials-not-latin1": "it would write the password to a file, and try it in a form that may be wrong",
+    "kept-login": "it is about a login that only hsmbridge lends",
     "other-jdk": "it is about AWS's support, not about an answer",
     "tested-algorithm": "it is about what a program does next",
     "wrong-address": "it is about hsmbridge's own JVM",
