@@ -61,8 +61,8 @@ def test_a_loop_signs_every_jar(declared, home, keeps_password):
     ("arguments", "result"),
     [
         (("jarsigner", *FILE, "app.jar", "signer"), "jar signed."),
-        (("keytool", *PAIR), "Generating 256 bit EC"),
-        (("keytool", *PAIR, *STORE[4:]), "Generating 256 bit EC"),
+        (("keytool", *PAIR), "for: CN=new"),
+        (("keytool", *PAIR, *STORE[4:]), "for: CN=new"),
         (("keytool", *TRUST, "-noprompt", "-file", "ca.pem"), "Certificate was added"),
     ],
     ids=["signature", "key", "key with -storepass", "certificate"],
