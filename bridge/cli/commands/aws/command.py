@@ -7,7 +7,7 @@ import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
-from contextlib import closing, suppress
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -31,13 +31,14 @@ from bridge.cli.commands.aws.cluster_daemons import stop_daemons, wait_for_hsms
 from bridge.cli.commands.aws.control import control
 from bridge.cli.commands.aws.identities import identities, open_database
 from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
+from bridge.cli.commands.aws.scenarios import UNITS, scenarios
 from bridge.cli.commands.serve import Seconds, listen_address
 from bridge.cli.session.selection import home_command, home_option, strict_options
 from bridge.cli.terminal.help import CommandGroup, environment
 from bridge.cli.terminal.options import Decorator
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.installation import command_to_add, has_extra_aws, require_unix
 from bridge.quoting import printable
 from bridge.server import home_lock
@@ -46,8 +47,6 @@ from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.disk.layout import SERVICE
 from bridge.store.disk.private_files import tentative_folders
-from bridge.store.home.stored_counts import StoredCounts
-from bridge.store.home.unseen_changes import let_time_pass
 from bridge.system.shells import SHELL
 from bridge.system.streams import is_terminal
 from bridge.text import absolute_path, strip_bom_and_newline
@@ -56,15 +55,7 @@ _log = logging.getLogger(__name__)
 
 NOT_RUNNING = 3  # systemctl's exit code
 _SILENT_SECONDS = 8  # longer than a container takes to start
-_UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 _SHAPE_OPTIONS = ("hsm_type", "mode", "hsms", "twin", "properties", "cluster_id", "ca_cert", "ca_key")
-
-
-def _parse_duration(text: str) -> float:
-    match = re.fullmatch(r"([0-9]{1,6})([smhd])", text)
-    if not match:
-        raise ValueError(f"{text!r} is not a duration: write a number and s, m, h or d, such as 25h.")
-    return float(match[1]) * _UNITS[match[2]]
 
 
 def _parse_services(text: str) -> Sequence[str]:
@@ -375,13 +366,14 @@ def _show_status(context: click.Context, folder: Path) -> None:
         click.echo("Policies and grants may name users and roles that do not exist.")
 
     with open_database() as records:
-        hours = Clock(records).ahead() / _UNITS["h"]
+        hours = Clock(records).ahead() / UNITS["h"]
         click.echo(f"The clock is {hours:g} h ahead.")
         for fault in Faults(records).describe():
             click.echo(fault)
 
 
 aws.commands.update(identities.commands)
+aws.commands.update(scenarios.commands)
 aws.add_command(control)
 
 
@@ -451,55 +443,3 @@ def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: flo
         settings = login_to(info, records, services, hsm_port)
         lines = FORMATS[form](settings)
         click.echo("\n".join(lines))
-
-
-@home_command(aws, "fault")
-@click.argument("service")
-@click.argument("operation")
-@click.argument("error")
-@click.option("--times", type=click.IntRange(0), default=1, show_default=True, help="Number of calls; 0 cancels.")
-def fault(service: str, operation: str, error: str, times: int) -> None:
-    """Make the next calls of an operation fail.
-
-    Use it to test your program's error handling. ERROR is one that AWS documents for the operation, or
-    ThrottlingException.
-
-    Example:
-      hsmbridge aws fault cloudhsmv2 describe-clusters CloudHsmInternalFailureException --times 2
-    """
-    from bridge.aws.faults import Faults
-
-    with open_database() as records:
-        Faults(records).order(service, operation, error, times)
-
-
-@home_command(aws, "share-key")
-@click.argument("arn")
-@click.argument("accounts", nargs=-1, metavar="[ACCOUNT]...")
-def share_key(arn: str, accounts: Sequence[str]) -> None:
-    """Share a KMS key with other accounts, as AWS RAM does.
-
-    They can list it, and encrypt and decrypt with it. Accounts that you leave out lose access.
-
-    The key gets a second policy, AWS_RAM. A Deny in its default policy still applies. The other accounts' users also
-    need permission in their own IAM policy. They find the key with `list-keys --resource-owners
-    OTHER_ACCOUNTS_VIA_RAM`.
-    """
-    from bridge.aws.kms.key_sharing import share
-
-    with open_database() as records:
-        share(records, arn, accounts)
-
-
-@home_command(aws, "move-clock")
-@click.argument("time", type=_parse_duration)
-def move_clock(time: float) -> None:
-    """Move the clock of clusters, backups and KMS keys forward.
-
-    This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
-    aws:CurrentTime in policies moves too. Logs, metrics and request signatures keep the real time.
-    """
-    with open_database() as records, closing(StoredCounts(aws_folder(default_home()))) as observations:
-        Clock(records).move(time)
-        let_time_pass(default_home(), time)
-        record_finding(observations, Strictness.OFF, "clock")
