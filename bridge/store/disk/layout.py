@@ -23,7 +23,7 @@ from bridge.text import path_setting, setting
 MASTER_KEY = "master.key"
 GENERATION = "generation"  # the change counter
 
-# The serial number for PKCS#11, in binary, once the cluster's HSMs have changed.
+# The serial number for PKCS#11, in binary. A cluster that has always had one HSM needs none.
 TOKEN_SERIAL = "token-serial"  # noqa: S105 - the name of a file
 
 # `hsmbridge configure` writes these two.
