@@ -7,13 +7,13 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import HsmError
 from bridge.engine.model.profiles import mode_of
 from bridge.properties.lines import Line, Mistake, bare, lines_of, unescaped, unquoted, with_slashes
+from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
-from bridge.quoting import message_line
 from bridge.spellings import nearest, plain
-from bridge.text import absolute_path, file_bytes, strip_bom_and_newline
+from bridge.text import absolute_path, strip_bom_and_newline
 
 _MAX_KEY_LENGTH = 64  # of a misspelt key
 
@@ -37,12 +37,7 @@ def read_properties(file: Path | str | None) -> Properties:
         return NO_PROPERTIES
 
     path = absolute_path(strip_bom_and_newline(str(file)))
-    try:
-        content = file_bytes(path)
-    except OSError as error:
-        message = f"{path} cannot be read: {error.strerror}. Name the file hsmbridge.properties."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, message_line(message)) from None
-    return _parse(path, content)
+    return _parse(path, content_of(path))
 
 
 @lru_cache(maxsize=16)

@@ -1,6 +1,5 @@
 """The table of settings. A new one is a field of :class:`Properties`, and a function that parses its value."""
 
-import os
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
@@ -16,6 +15,7 @@ from bridge.production.declarations import checked_reasons
 from bridge.production.judge import FailOn
 from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key, user_name
 from bridge.properties.lines import Line, Mistake, bare, shown, unescaped, unquoted, with_slashes
+from bridge.properties.places import NamedPath, find_import, find_twin
 from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
@@ -71,13 +71,6 @@ class Setting:
     parses_blank: bool = False
 
 
-class NamedPath(NamedTuple):
-    """An absolute path, and the line that names it."""
-
-    line: Line
-    path: Path
-
-
 @dataclass(frozen=True)
 class Import:
     """A file with keys. ``passwords`` has the line's value, and that without quotes and comment."""
@@ -101,23 +94,13 @@ def _hsms(entry: Entry) -> int:
     return int(digits)
 
 
-def _first_existing(*paths: Path) -> Path:
-    return next(filter(os.path.exists, paths), paths[0])
-
-
 def _twin(entry: Entry) -> list[NamedPath]:
-    """Look in the working directory first, the only place of version 0.6.0."""
     names = filter(None, (unquoted(name.strip()) for name in entry.path.split(",")))
-    line = entry.line
-    return [NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / name)) for name in names]
+    return [find_twin(entry.line, name) for name in names]
 
 
 def _import(entry: Entry) -> Import:
-    name = re.sub("^classpath:/?", "", entry.name)
-    path = _first_existing(entry.line.file.parent / name, absolute_path(name))
-    if not os.path.isfile(path):
-        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}. Jars are not searched.")
-    return Import(entry.line, path, _either_password(entry))
+    return Import(entry.line, find_import(entry.line, entry.name), _either_password(entry))
 
 
 def _either_password(entry: Entry) -> Sequence[str]:

@@ -14,7 +14,8 @@ from pathlib import Path
 from bridge.client.machine_files import CERTIFICATE_FILES, LIBRARY, SUNPKCS11, Files, property_of, variable_of
 from bridge.engine import HsmError, ReturnCode
 from bridge.properties.lines import escaped
-from bridge.properties.settings import SETTINGS, NamedPath, Properties
+from bridge.properties.places import NamedPath
+from bridge.properties.settings import SETTINGS, Properties
 from bridge.store.disk.private_files import write_new
 from bridge.system.files import is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -18,8 +17,8 @@ from bridge.engine.model.users import Actor
 from bridge.engine.operations.new_keys import require_kind
 from bridge.importing.certificates import Certificate
 from bridge.production.twin_cluster import Production
-from bridge.properties.lines import up_to_value
-from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Properties
+from bridge.properties.places import require_twin
+from bridge.properties.settings import NO_PROPERTIES, Properties
 from bridge.spellings import member_of
 from bridge.twin.certificates import note_missing_certificates, with_ids
 from bridge.twin.cluster import Description, described_cluster
@@ -92,7 +91,7 @@ def plan_of(
     """
     wanted_type = _option(HsmType, hsm_type) or properties.hsm_type
     wanted_mode = _option(Mode, mode) or properties.mode
-    paths = [Path(file) for file in files] or _twin_of(properties)
+    paths = [Path(file) for file in files] or list(map(require_twin, properties.twin))
     if hsms is None:
         hsms = properties.hsms
 
@@ -137,15 +136,6 @@ def plan_of(
         is_mode_assumed=is_mode_assumed,
         properties=properties,
     )
-
-
-def _twin_of(properties: Properties) -> list[Path]:
-    for line, path in properties.twin:
-        if not os.path.exists(path):
-            name = up_to_value(str(path).removeprefix(f"{Path.cwd()}{os.sep}"))
-            cause = f"{name} cannot be read: it is neither in {Path.cwd()}, nor beside this file."
-            raise line.error(cause, SETTINGS["twin"].example)
-    return [each.path for each in properties.twin]
 
 
 def _with_declared_users(of_twin: Sequence[Actor], properties: Properties) -> list[Actor]:

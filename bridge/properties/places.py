@@ -1,0 +1,71 @@
+"""Find ``hsmbridge.properties``, and the keystores and twins that its lines name."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.properties.lines import Line, Mistake, up_to_value
+from bridge.quoting import message_line
+from bridge.text import absolute_path, file_bytes
+
+
+class NamedPath(NamedTuple):
+    """An absolute path, and the line that names it."""
+
+    line: Line
+    path: Path
+
+
+def content_of(file: Path) -> bytes:
+    """Read ``hsmbridge.properties``.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if that fails.
+    """
+    try:
+        return file_bytes(file)
+    except OSError as error:
+        message = f"{file} cannot be read: {error.strerror}. Name the file hsmbridge.properties."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message_line(message)) from None
+
+
+def find_import(line: Line, name: str) -> Path:
+    """Return the file of a line ``import.FILE``.
+
+    Raises:
+        Mistake: if there is none.
+    """
+    name = re.sub("^classpath:/?", "", name)
+    path = _first_existing(line.file.parent / name, absolute_path(name))
+    if not os.path.isfile(path):
+        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}. Jars are not searched.")
+    return path
+
+
+def find_twin(line: Line, name: str) -> NamedPath:
+    """Return a file or folder of a twin, which need not exist yet: an option may override the line.
+
+    The working directory comes first, as the only place of version 0.6.0.
+    """
+    return NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / name))
+
+
+def require_twin(twin: NamedPath) -> Path:
+    """Return the path of :func:`find_twin`.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it does not exist.
+    """
+    if not os.path.exists(twin.path):
+        name = up_to_value(str(twin.path).removeprefix(f"{Path.cwd()}{os.sep}"))
+        cause = f"{name} cannot be read: it is neither in {Path.cwd()}, nor beside this file."
+        raise twin.line.error(cause, "twin = production")
+    return twin.path
+
+
+def _first_existing(*paths: Path) -> Path:
+    return next(filter(os.path.exists, paths), paths[0])
