@@ -10,28 +10,15 @@ from typing import cast
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
-from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from bridge.ca.alternative_names import subject_name, subject_names
-from bridge.ca.certificates import Issuer, new_key
+from bridge.ca.certificates import Issuer
 from bridge.ca.identity import Identity
+from bridge.ca.subjects import MAX_COMMON_NAME_BYTES, parse_subject
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.material import PublicKey
-from bridge.quoting import one_of
-
-KEYWORDS = {
-    "T": NameOID.TITLE,
-    "SURNAME": NameOID.SURNAME,
-    "GIVENNAME": NameOID.GIVEN_NAME,
-    "INITIALS": NameOID.INITIALS,
-    "GENERATION": NameOID.GENERATION_QUALIFIER,
-    "DNQ": NameOID.DN_QUALIFIER,
-    "SERIALNUMBER": NameOID.SERIAL_NUMBER,
-    "EMAILADDRESS": NameOID.EMAIL_ADDRESS,
-}
-"""Keywords that keytool supports in addition to those of RFC 4514."""
 
 # A test dials a server whose CA's name begins with "hsmbridge", so this one's must not.
 _TITLE = "Test CA of hsmbridge"
@@ -42,15 +29,6 @@ _PURPOSES = (
     ExtendedKeyUsageOID.CODE_SIGNING,
     ExtendedKeyUsageOID.EMAIL_PROTECTION,
 )
-_MAX_COMMON_NAME_BYTES = 64  # RFC 5280, appendix A.1
-_ALL_KEYWORDS = {
-    **KEYWORDS,
-    "E": NameOID.EMAIL_ADDRESS,
-    "S": NameOID.STATE_OR_PROVINCE_NAME,
-    "ORGANIZATIONIDENTIFIER": NameOID.ORGANIZATION_IDENTIFIER,
-}
-_NEXT_ATTRIBUTE = re.compile(r"[,;](?=\s*+[\w.]++\s*=)")
-_SPECIAL = re.compile(r'\\?([,+;<>"])')
 
 
 def parse_identity(subject: str, hosts: Sequence[str]) -> Identity:
@@ -59,32 +37,7 @@ def parse_identity(subject: str, hosts: Sequence[str]) -> Identity:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if a certificate cannot have them.
     """
-    return Identity(_subject(subject) if subject else None, tuple(map(_host, hosts)))
-
-
-def _subject(text: str) -> x509.Name:
-    if text.startswith("/"):  # as OpenSSL has it, in the other order
-        parts = text.strip("/").split("/")[::-1]
-    else:
-        parts = _NEXT_ATTRIBUTE.split(text)
-
-    attributes = []
-    for part in parts:
-        keyword, _, value = part.partition("=")
-        attributes.append(keyword.strip().upper() + "=" + _SPECIAL.sub(r"\\\1", value.strip().strip('"')))
-
-    try:
-        name = x509.Name.from_rfc4514_string(",".join(attributes), _ALL_KEYWORDS)
-        # The library checks the characters of each attribute only when it signs.
-        x509.CertificateSigningRequestBuilder().subject_name(name).sign(new_key(), SHA256())
-        return name
-    except ValueError:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"A subject has the keywords CN, OU, O, L, ST, C, STREET, DC, UID, {one_of(_ALL_KEYWORDS)}. "
-            f"CN has up to {_MAX_COMMON_NAME_BYTES} bytes, C has two letters, DC and EMAILADDRESS are in ASCII, "
-            "and SERIALNUMBER has only letters, digits and simple punctuation.",
-        ) from None
+    return Identity(parse_subject(subject) if subject else None, tuple(map(_host, hosts)))
 
 
 def _host(text: str) -> x509.GeneralName:
@@ -107,7 +60,7 @@ class KeyAuthority:
 
     def certify(self, label: str, key: PublicKey, identity: Identity) -> bytes:
         """Return a certificate in DER, for signatures and for both sides of TLS."""
-        common_name = label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore")
+        common_name = label.encode()[:MAX_COMMON_NAME_BYTES].decode(errors="ignore")
         subject = identity.subject or x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
         names = x509.SubjectAlternativeName(dict.fromkeys([*subject_names(()), *identity.names]))
         usage = x509.KeyUsage(

@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, load_der_publ
 from cryptography.x509.oid import NameOID
 
 from bridge.ca.alternative_names import subject_name
-from bridge.ca.key_certificates import KEYWORDS
+from bridge.ca.subjects import KEYWORDS
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.formats.mechanisms.signing import RAW, SIGNINGS
