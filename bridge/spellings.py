@@ -9,6 +9,7 @@ from typing import TypeVar
 _Name = TypeVar("_Name", bound=str)
 
 _MAX_COMPARED = 64  # a longer text is no misspelt name
+_MIN_SIMILARITY = 0.75
 
 
 def plain(name: str) -> str:
@@ -27,3 +28,10 @@ def nearest(text: str, names: Iterable[_Name]) -> _Name:
 
     given = plain(text[:_MAX_COMPARED])
     return max(names, key=lambda name: (plain(name).endswith(given), SequenceMatcher(None, given, plain(name)).ratio()))
+
+
+def is_similar(text: str, name: str) -> bool:
+    """Return whether a text differs from a name by no more than a slip."""
+    from difflib import SequenceMatcher  # only a mistake needs it
+
+    return SequenceMatcher(None, plain(text[:_MAX_COMPARED]), plain(name)).ratio() >= _MIN_SIMILARITY

@@ -1,4 +1,4 @@
-"""Subject alternative names, for the daemon's certificates and for ``hsmbridge certificate``."""
+"""Subject alternative names, for the daemon, for ``hsmbridge certificate`` and for declared keys."""
 
 import re
 from collections.abc import Sequence
@@ -10,6 +10,8 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 _LOCAL = ("localhost", "127.0.0.1", "::1")
 _HOST = re.compile(r"(?=.{1,253}\Z)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-9_][A-Za-z0-9_-]{0,62})*")
+_URI = re.compile(r"(?i)(?:uri:|(?=urn:|[a-z][a-z0-9+.-]*://))([a-z][a-z0-9+.-]*:[!-~]+)", re.ASCII)
+_EMAIL = re.compile(r"(?i)(?:email:)?([\w.!#$%&'*+/?^`{|}~-]+@(?:[\w-]+\.)*[\w-]+)", re.ASCII)
 
 
 def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:
@@ -35,3 +37,23 @@ def subject_name(host: str) -> x509.GeneralName:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD, f"{host!r} is neither the name nor the address of a host: give it without a port."
         ) from None
+
+
+def any_name(text: str) -> x509.GeneralName:
+    """Return a host, a wildcard, a URI or an e-mail address, which may have its type in front, as in keytool.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for anything else. The text is not shown, because it may have a password.
+    """
+    if uri := _URI.fullmatch(text):
+        return x509.UniformResourceIdentifier(uri[1])
+    if email := _EMAIL.fullmatch(text):
+        return x509.RFC822Name(email[1])
+
+    host = re.sub("(?i)^(dns|ip):", "", text)
+    try:
+        name = subject_name(host.removeprefix("*."))
+    except HsmError:
+        message = "Each of the names is a host without a port, a URI or an e-mail address, in ASCII."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message) from None
+    return x509.DNSName(host.lower()) if host.startswith("*.") else name

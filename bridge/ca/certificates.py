@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -14,9 +15,33 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-_CA_LIFE = timedelta(days=3652)
-_LEAF_LIFE = timedelta(days=825)
+CA_LIFE = timedelta(days=3652)
+LEAF_LIFE = timedelta(days=825)
 _SKEW = timedelta(minutes=5)  # for hosts whose clock is behind
+
+_USAGES = (
+    "digital_signature",
+    "content_commitment",
+    "key_encipherment",
+    "data_encipherment",
+    "key_agreement",
+    "key_cert_sign",
+    "crl_sign",
+    "encipher_only",
+    "decipher_only",
+)
+
+
+class Validity(NamedTuple):
+    """The first and the last moment of a certificate."""
+
+    start: datetime
+    end: datetime
+
+    @classmethod
+    def of(cls, now: datetime, life: timedelta) -> Validity:
+        """Return that of a certificate that is issued now."""
+        return cls(now - _SKEW, now + life)
 
 
 @dataclass(frozen=True)
@@ -30,11 +55,8 @@ class Issuer:
     def new(cls, now: datetime, title: str = "hsmbridge CA") -> Issuer:
         """Create a CA that is valid for ten years; its name begins with the title."""
         key = new_key()
-        # Clients could mistake two CAs of one name for each other.
-        name = f"{title} {secrets.token_hex(4)}"
-        builder = _certificate(_common_name(name), key.public_key(), now, now + _CA_LIFE, _usage(ca=True))
-        certificate = builder.issuer_name(_common_name(name)).sign(key, SHA256())
-        return cls(certificate, key)
+        builder = root_builder(title, key.public_key(), Validity.of(now, CA_LIFE), path_length=0)
+        return cls(builder.sign(key, SHA256()), key)
 
     def issue(
         self, name: str, key: ec.EllipticCurvePublicKey, now: datetime, hosts: x509.SubjectAlternativeName | None = None
@@ -43,24 +65,14 @@ class Issuer:
         extensions: list[x509.ExtensionType] = [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])]
         if hosts:
             extensions = [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), hosts]
-        return self.sign(_common_name(name), key, now, _usage(ca=False), extensions)
 
-    def sign(
-        self,
-        subject: x509.Name,
-        key: CertificatePublicKeyTypes,
-        now: datetime,
-        usage: x509.KeyUsage,
-        extensions: Iterable[x509.ExtensionType],
-    ) -> x509.Certificate:
-        """Sign a certificate for a key of any type; the further extensions are not critical."""
         # OpenSSL would blame the wrong certificate, if one were valid for longer than its CA.
-        end = min(now + _LEAF_LIFE, self.certificate.not_valid_after_utc)
+        validity = Validity.of(now, min(LEAF_LIFE, self.certificate.not_valid_after_utc - now))
 
-        builder = _certificate(subject, key, now, end, usage).issuer_name(self.certificate.subject)
+        builder = new_builder(common_name(name), key, validity, key_usage(digital_signature=True), path_length=None)
         for extension in (self._identifier(), *extensions):
             builder = builder.add_extension(extension, critical=False)
-        return builder.sign(self.key, SHA256())
+        return builder.issuer_name(self.certificate.subject).sign(self.key, SHA256())
 
     def revocations(
         self, old: x509.CertificateRevocationList | None, serials: Iterable[int], now: datetime
@@ -101,37 +113,41 @@ def private_pem(key: PrivateKeyTypes) -> bytes:
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
-def _usage(*, ca: bool) -> x509.KeyUsage:
-    return x509.KeyUsage(
-        digital_signature=not ca,
-        content_commitment=False,
-        key_encipherment=False,
-        data_encipherment=False,
-        key_agreement=False,
-        key_cert_sign=ca,
-        crl_sign=ca,
-        encipher_only=False,
-        decipher_only=False,
-    )
+def key_usage(**allowed: bool) -> x509.KeyUsage:
+    """Return the extension, with false for each usage that is not named."""
+    return x509.KeyUsage(**dict.fromkeys(_USAGES, False) | allowed)
 
 
-def _certificate(
-    subject: x509.Name, key: CertificatePublicKeyTypes, now: datetime, end: datetime, usage: x509.KeyUsage
+def root_builder(
+    title: str, key: CertificatePublicKeyTypes, validity: Validity, path_length: int | None
 ) -> x509.CertificateBuilder:
-    ca = usage.key_cert_sign
-    path_length = 0 if ca else None
+    """Return the certificate of a root CA, ready to be signed. ``path_length`` limits the CAs below it."""
+    # Clients could mistake two CAs of one name for each other.
+    name = common_name(f"{title} {secrets.token_hex(4)}")
+    return new_builder(name, key, validity, key_usage(key_cert_sign=True, crl_sign=True), path_length).issuer_name(name)
+
+
+def new_builder(
+    subject: x509.Name,
+    key: CertificatePublicKeyTypes,
+    validity: Validity,
+    usage: x509.KeyUsage,
+    path_length: int | None,
+) -> x509.CertificateBuilder:
+    """Return a certificate without its issuer. It is that of a CA if the key may sign certificates."""
     return (
         x509.CertificateBuilder()
         .subject_name(subject)
         .public_key(key)
         .serial_number(x509.random_serial_number())
-        .not_valid_before(now - _SKEW)
-        .not_valid_after(end)
+        .not_valid_before(validity.start)
+        .not_valid_after(validity.end)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
-        .add_extension(x509.BasicConstraints(ca=ca, path_length=path_length), critical=True)
+        .add_extension(x509.BasicConstraints(ca=usage.key_cert_sign, path_length=path_length), critical=True)
         .add_extension(usage, critical=True)
     )
 
 
-def _common_name(name: str) -> x509.Name:
+def common_name(name: str) -> x509.Name:
+    """Return the subject ``CN=name``."""
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])

@@ -1,80 +1,149 @@
-"""The test CA that certifies the key pairs of ``hsmbridge.properties``."""
+"""The certificates of the key pairs of ``hsmbridge.properties``, and the test CA that issues most of them."""
 
 from __future__ import annotations
 
-import re
+import warnings
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import cast
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
+from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPrivateKeyTypes, CertificatePublicKeyTypes
+from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from bridge.ca.alternative_names import subject_name, subject_names
-from bridge.ca.certificates import Issuer
-from bridge.ca.identity import Identity
-from bridge.ca.subjects import MAX_COMMON_NAME_BYTES, parse_subject
-from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.keys.material import PublicKey
+from bridge.ca.alternative_names import subject_names
+from bridge.ca.certificate_options import CA, PURPOSES, CertificateOptions
+from bridge.ca.certificates import (
+    CA_LIFE,
+    LEAF_LIFE,
+    Validity,
+    common_name,
+    key_usage,
+    new_builder,
+    new_key,
+    root_builder,
+)
+from bridge.engine.keys.material import PrivateKey
 
 # A test dials a server whose CA's name begins with "hsmbridge", so this one's must not.
 _TITLE = "Test CA of hsmbridge"
 
-_PURPOSES = (
-    ExtendedKeyUsageOID.SERVER_AUTH,
-    ExtendedKeyUsageOID.CLIENT_AUTH,
-    ExtendedKeyUsageOID.CODE_SIGNING,
-    ExtendedKeyUsageOID.EMAIL_PROTECTION,
-)
+_DEFAULT_PURPOSES = tuple(PURPOSES[name] for name in ("serverAuth", "clientAuth", "codeSigning", "emailProtection"))
+_MAX_COMMON_NAME_BYTES = 64  # RFC 5280, appendix A.1
+_LAST_MOMENT = datetime(9999, 12, 31, 23, 59, 59, tzinfo=UTC)  # RFC 5280, section 4.1.2.5
+_RSA_BITS = 2048
+_RSA_EXPONENT = 65537
 
 
-def parse_identity(subject: str, hosts: Sequence[str]) -> Identity:
-    """Parse a subject such as ``CN=a, O=Example, Inc.`` or ``/O=Example/CN=a``, and the names or addresses of hosts.
+@dataclass(frozen=True)
+class Signer:
+    """A private key, with the subject and the key identifier by which its certificates name it."""
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if a certificate cannot have them.
-    """
-    return Identity(parse_subject(subject) if subject else None, tuple(map(_host, hosts)))
+    key: PrivateKey = field(repr=False)
+    subject: x509.Name
+    identifier: bytes
 
+    @classmethod
+    def of(cls, key: PrivateKey, certificate: bytes) -> Signer:
+        """Return the signer of a key that has a certificate, in DER.
 
-def _host(text: str) -> x509.GeneralName:
-    host = re.sub("(?i)^(dns|ip):", "", text)  # as keytool and OpenSSL have it
-    try:
-        name = subject_name(host.removeprefix("*."))
-    except HsmError:
-        # The text is not shown, because a password may have slipped into it.
-        message = "Each of the names is the name or the address of a host, without a port."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, message) from None
-    return x509.DNSName(host.lower()) if host.startswith("*.") else name
+        Raises:
+            ValueError: if the certificate is not that of a CA.
+        """
+        with warnings.catch_warnings(action="ignore"):  # of what keytool allows, such as C=Unknown
+            parsed = x509.load_der_x509_certificate(certificate)
+            subject = parsed.subject
+            extensions = {type(each.value): each.value for each in parsed.extensions}
+
+        constraints = extensions.get(x509.BasicConstraints)
+        if not (isinstance(constraints, x509.BasicConstraints) and constraints.ca):
+            raise ValueError("not a CA")
+
+        identifier = extensions.get(x509.SubjectKeyIdentifier)
+        if isinstance(identifier, x509.SubjectKeyIdentifier):
+            return cls(key, subject, identifier.digest)
+        return cls(key, subject, _identifier(key))
+
+    def sign(self, builder: x509.CertificateBuilder) -> bytes:
+        """Return a certificate in DER."""
+        identifier = x509.AuthorityKeyIdentifier(self.identifier, None, None)
+        builder = builder.issuer_name(self.subject).add_extension(identifier, critical=False)
+
+        digest = SHA256() if isinstance(self.key, rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey) else None
+        return builder.sign(cast(CertificateIssuerPrivateKeyTypes, self.key), digest).public_bytes(Encoding.DER)
 
 
 class KeyAuthority:
-    """A new CA, whose private key is never stored. ``certificate`` is in DER."""
+    """A new test CA, whose private key is never stored.
 
-    def __init__(self) -> None:
-        self._issuer = Issuer.new(datetime.now(UTC), _TITLE)
-        self.certificate = self._issuer.certificate.public_bytes(Encoding.DER)
+    Attributes:
+        certificate: in DER.
+        signer: it signs the certificates that name no other issuer.
+    """
 
-    def certify(self, label: str, key: PublicKey, identity: Identity) -> bytes:
-        """Return a certificate in DER, for signatures and for both sides of TLS."""
-        common_name = label.encode()[:MAX_COMMON_NAME_BYTES].decode(errors="ignore")
-        subject = identity.subject or x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
-        names = x509.SubjectAlternativeName(dict.fromkeys([*subject_names(()), *identity.names]))
-        usage = x509.KeyUsage(
-            digital_signature=True,
-            content_commitment=True,
-            key_encipherment=isinstance(key, rsa.RSAPublicKey),
-            data_encipherment=False,
-            key_agreement=isinstance(key, ec.EllipticCurvePublicKey),
-            key_cert_sign=False,
-            crl_sign=False,
-            encipher_only=False,
-            decipher_only=False,
-        )
+    def __init__(self, requests: Sequence[CertificateOptions], *, is_rsa: bool) -> None:
+        """Create a CA whose dates and path length allow all the ``requests``."""
+        now = datetime.now(UTC)
+        spans = [Validity.of(now, CA_LIFE), *(_validity(each, Validity.of(now, LEAF_LIFE)) for each in requests)]
+        self._validity = Validity(min(each.start for each in spans), max(each.end for each in spans))
 
-        extensions = [x509.ExtendedKeyUsage(_PURPOSES), names]
-        public = cast(CertificatePublicKeyTypes, key)
-        return self._issuer.sign(subject, public, datetime.now(UTC), usage, extensions).public_bytes(Encoding.DER)
+        key = rsa.generate_private_key(_RSA_EXPONENT, _RSA_BITS) if is_rsa else new_key()
+        path_length = None if any(each.is_ca for each in requests) else 0
+        certificate = root_builder(_TITLE, key.public_key(), self._validity, path_length).sign(key, SHA256())
+
+        self.certificate = certificate.public_bytes(Encoding.DER)
+        self.signer = Signer(key, certificate.subject, _identifier(key))
+
+    def certify(self, label: str, key: PrivateKey, options: CertificateOptions, issuer: Signer | None) -> bytes:
+        """Return the certificate of a pair in DER; without an issuer, it signs that itself.
+
+        A CA without dates of its own has those of the test CA, so that it is valid whenever its certificates are.
+        """
+        short_label = label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore")
+        subject = options.subject or common_name(short_label)
+        usual = self._validity if options.is_ca else Validity.of(datetime.now(UTC), LEAF_LIFE)
+        purposes = options.purposes or _DEFAULT_PURPOSES
+
+        public = cast(CertificatePublicKeyTypes, key.public_key())
+        builder = new_builder(subject, public, _validity(options, usual), _key_usage(key, purposes), path_length=None)
+        if extended := [x509.ObjectIdentifier(each) for each in purposes if each != CA]:
+            # RFC 3161, section 2.3
+            builder = builder.add_extension(x509.ExtendedKeyUsage(extended), PURPOSES["timeStamping"] in purposes)
+
+        local = subject_names(()) if PURPOSES["serverAuth"] in purposes else ()
+        if names := dict.fromkeys([*local, *options.names]):
+            builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
+
+        return (issuer or Signer(key, subject, _identifier(key))).sign(builder)
+
+
+def _identifier(key: PrivateKey) -> bytes:
+    return x509.SubjectKeyIdentifier.from_public_key(cast(CertificatePublicKeyTypes, key.public_key())).digest
+
+
+def _validity(options: CertificateOptions, usual: Validity) -> Validity:
+    """Return the dates of a line. One that it lacks is the usual one, unless that does not fit the other."""
+    start = options.not_before or usual.start
+    end = options.not_after or max(usual.end, min(start, _LAST_MOMENT - LEAF_LIFE) + LEAF_LIFE)
+    if options.not_before is None and end <= start:
+        start = end - LEAF_LIFE
+    return Validity(start, end)
+
+
+def _key_usage(key: PrivateKey, purposes: Sequence[str]) -> x509.KeyUsage:
+    """Return all that the key can do. OpenSSL refuses a timestamp authority that may do more than sign."""
+    is_ca = CA in purposes
+    may_encrypt = not set(purposes) <= {CA, PURPOSES["timeStamping"]}
+    return key_usage(
+        digital_signature=True,
+        content_commitment=True,
+        # The JDK's Cipher wants the first for wrapping with a certificate, and the second for encrypting.
+        key_encipherment=may_encrypt and isinstance(key, rsa.RSAPrivateKey),
+        data_encipherment=may_encrypt and isinstance(key, rsa.RSAPrivateKey),
+        key_agreement=may_encrypt and isinstance(key, ec.EllipticCurvePrivateKey),
+        key_cert_sign=is_ca,
+        crl_sign=is_ca,
+    )

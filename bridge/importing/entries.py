@@ -23,11 +23,12 @@ class SourceKey:
     """A key from a file."""
 
     alias: str  # becomes its label
-    form: Attribute  # PRIVATE_KEY_INFO or VALUE; PUBLIC_KEY_INFO if the key is in the HSM already
+    form: Attribute  # PRIVATE_KEY_INFO or VALUE; PUBLIC_KEY_INFO for a public key, or one in the HSM
     value: bytes = field(repr=False)
     chain: tuple[Certificate, ...] = ()  # its certificate first, then the issuers
     key_type: KeyType | None = None  # only for a secret key
     refusal: str = ""  # set if the file already shows that the HSM cannot hold it
+    is_nameless: bool = False  # whether the alias comes from the name of the file
 
     @property
     def template(self) -> Attributes:

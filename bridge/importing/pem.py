@@ -134,7 +134,7 @@ def _parse_key(alias: str, der: bytes) -> SourceKey:
     if REFERENCE_MARK + b"\0" in der:
         raise Unreadable(diagnosis.REFERENCE)
     if _first_tags(der) == _PRIVATE_KEY_INFO:
-        return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, der)
+        return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, der, is_nameless=True)
 
     try:
         key = load_private_key(der)
@@ -145,7 +145,7 @@ def _parse_key(alias: str, der: bytes) -> SourceKey:
         raise Unreadable(diagnosis.explain_der(der)) from None
 
     pkcs8 = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
-    return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, pkcs8)
+    return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, pkcs8, is_nameless=True)
 
 
 def _unsupported_cipher(cipher: str) -> Unreadable:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bridge.der import SEQUENCE, algorithm, identifier, items, length_of, octets, to_der
@@ -81,7 +81,7 @@ def read(data: bytes, default_name: str, passwords: Passwords, progress: Progres
     for alias, bag in zip(aliases, key_bags, strict=True):
         progress("Decrypting keys", len(keys), len(key_bags))
         key = _key(alias, bag, passwords)
-        keys.append((key, bag.key_id))
+        keys.append((replace(key, is_nameless=not bag.name), bag.key_id))
 
     certificates = [_certificate(bag) for bag in bags if bag.kind == _CERTIFICATE_BAG]
     return entries.build_chains(keys, certificates, default_name)

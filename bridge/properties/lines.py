@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -18,30 +18,54 @@ _JAVA_KEY = re.compile(r"((?:\\.|[^\\=: \t\f])*+)[ \t\f]*+[=:]?(.*)", re.DOTALL)
 _FREE_KEY = re.compile(r"((?:\\.|:(?=\S)|[^\\=:])*+)(?<=[ \t])=(.*)", re.DOTALL)
 """Before `` =``, a key may have the blanks and colons that Java would want escaped."""
 
+_UP_TO_EQUALS = re.compile(r"((?:\\.|[^\\=])*+)=(.*)", re.DOTALL)
+
+_GARBLED = re.compile("[\x80-\x9f]|[\xc2-\xf4][\xa0-\xbf]")
+"""What Latin-1 makes of UTF-8, and of the characters that only Windows-1252 has."""
+
+_NOT_LATIN_1 = (
+    "The file is not in UTF-8, so it is read as Latin-1. That garbles a character of this line, "
+    "such as a curly quote or the euro sign of Windows-1252: save the file as UTF-8."
+)
+
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
 _CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
 _SEPARATOR = re.compile(r"(?<!\\)\\++(?!u[0-9a-fA-F]{4}|[ :=](?![ \t]*#))")
 """The backslashes of a Windows path, but not those of an escaped character."""
 
-_MAYBE_SECRET = re.compile(r"(?is)(=|:(?![/\\])|user\.|import\.|password).*")
+_SHARE = re.compile(r"""(?<![^\s,."'])(\\\\?)\1(?=[\w?.-]++\1(?!\\))""")
+"""The start of a UNC path, which has twice the backslashes of the next separator."""
+
+_QUOTED_OR_COMMENT = re.compile(r"""(?<![^\s,])("[^"]*+"|'[^']*+')(?![^\s,])|(?<!\S)#.*""", re.DOTALL)
+
+_BEFORE_SECRET = r"user\.|import\.|password"  # noqa: S105
+_MAYBE_SECRET = re.compile(rf"(?is)(=|:(?![/\\])|{_BEFORE_SECRET}).*")
 _MAX_SHOWN = 200
 
 
 class Mistake(Exception):
-    """A line cannot be used. The message is the cause, as sentences; ``example`` is a line that works."""
+    """A line cannot be used. The message is the cause, as sentences; ``example`` is a line that helps."""
 
     def __init__(self, cause: str, example: str = "") -> None:
         super().__init__(cause)
         self.example = example
 
 
+class WrongStart(Mistake):
+    """A value does not even begin as it should, so the line may have been split at the wrong place."""
+
+
 @dataclass(frozen=True)
 class Line:
-    """A line with its continuations, and still with its escapes."""
+    """A line with its continuations, and still with its escapes.
+
+    ``remarks`` are sentences on what may be read otherwise than it is meant. They become part of an error, or warnings.
+    """
 
     file: Path
     number: int
     text: str = field(repr=False)
+    remarks: tuple[str, ...] = ()
 
     def split(self, *, has_free_name: bool = False) -> tuple[str, str]:
         """Return key and value. With ``has_free_name``, the key ends with a label or a path."""
@@ -50,20 +74,41 @@ class Line:
         assert found is not None  # noqa: S101 - for mypy
         return found[1].strip(), found[2]
 
+    def split_at_equals(self) -> tuple[str, str] | None:
+        """Return key and value for a label or a path that goes up to the first ``=``; None without one."""
+        found = _UP_TO_EQUALS.fullmatch(self.text)
+        return (found[1].strip(), found[2]) if found else None
+
+    def with_remarks(self, *remarks: str) -> Line:
+        """Return this line with further remarks."""
+        return replace(self, remarks=(*self.remarks, *remarks))
+
+    def message(self, *sentences: str) -> str:
+        """Return a message that names this line, but does not show it: it may have a password."""
+        return message_line(f"{self.file}, line {self.number}: {' '.join(sentences)}")
+
     def error(self, cause: str, example: str = "", code: ReturnCode = ReturnCode.ARGUMENTS_BAD) -> HsmError:
-        """Return a refusal that names this line, but does not show it: it may have a password."""
-        message = f"{self.file}, line {self.number}: {cause}"
-        if example:
-            message += f" This line works: {example}"
-        return HsmError(code, message_line(message))
+        """Return a refusal with a :meth:`message`.
+
+        The ``example`` is left out if this line says the same. It is never said to work, because other lines and the
+        cluster decide that too.
+        """
+        sentences = [cause, *self.remarks]
+        if example and _essence(example) != _essence(self.text):
+            sentences.append(f"For example: {example}")
+        return HsmError(code, self.message(*sentences))
+
+
+def _essence(text: str) -> str:
+    return re.sub(r"""[\s=:"'/\\]""", "", bare(text)).lower()
 
 
 def lines_of(file: Path, content: bytes) -> Iterator[Line]:
     """Yield the lines that are neither blank nor comments."""
-    text = _decode(content).replace(_NO_BREAK_SPACE, " ")
+    text, is_latin_1 = _decode(content)
     parts: list[str] = []
     for number, written in enumerate([*re.split(r"\r\n|\r|\n", text), ""], 1):
-        part = written.lstrip(_BLANKS)
+        part = written.replace(_NO_BREAK_SPACE, " ").lstrip(_BLANKS)
         if not parts and part.startswith(("#", "!")):
             continue
 
@@ -73,15 +118,21 @@ def lines_of(file: Path, content: bytes) -> Iterator[Line]:
             continue
 
         if whole := "".join([*parts, part]):
-            yield Line(file, number - len(parts), whole)
+            remarks = (_NOT_LATIN_1,) if is_latin_1 and _GARBLED.search(whole) else ()
+            yield Line(file, number - len(parts), whole, remarks)
         parts = []
 
 
-def _decode(content: bytes) -> str:
+def _decode(content: bytes) -> tuple[str, bool]:
+    """Return the text, and whether it is in Latin-1, the traditional encoding of such files.
+
+    Windows-1252 is read as Latin-1 too. Java does the same, so a label or a password is the one that it reads from
+    the application's own properties.
+    """
     try:
-        return decode_text(content)
+        return decode_text(content), False
     except ValueError:
-        return content.decode("latin-1")  # the traditional encoding, in which some IDEs still save such files
+        return content.decode("latin-1"), True
 
 
 def unescaped(written: str) -> str:
@@ -109,17 +160,32 @@ def escaped(name: str) -> str:
 
 def with_slashes(written: str) -> str:
     """Replace the separators of a Windows path, which would count as escapes."""
-    return _SEPARATOR.sub("/", written)
+    return _SEPARATOR.sub("/", _SHARE.sub("//", written))
+
+
+def has_share(written: str) -> bool:
+    """Return whether a text has a UNC path."""
+    return _SHARE.search(written) is not None
+
+
+def comment_of(value: str) -> str:
+    """Return what other formats would take as a comment: all from a blank and ``#``, outside quotes."""
+    return next((found[0] for found in _QUOTED_OR_COMMENT.finditer(value) if not found[1]), "")
 
 
 def bare(value: str) -> str:
     """Return a value without the comment and the quotes that other formats allow."""
-    return unquoted(re.sub(r"(?s)(^|\s)#.*", "", value, count=1).strip())
+    return unquoted(value.removesuffix(comment_of(value)).strip())
 
 
 def unquoted(value: str) -> str:
     """Remove the quotes around a value."""
     return re.sub(r"""^(["'])([^"']*)\1\Z""", r"\2", value)
+
+
+def may_be_secret(value: str) -> bool:
+    """Return whether a value may have a password: in a URI, or of a line that a backslash has joined to it."""
+    return re.search(rf"{_BEFORE_SECRET}|://[^/@]*+@", value, re.IGNORECASE) is not None
 
 
 def up_to_value(text: str) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 
 from bridge.engine.errors import HsmError
 from bridge.engine.model.profiles import mode_of
-from bridge.properties.lines import Line, Mistake, bare, lines_of, unescaped, unquoted, with_slashes
+from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, unescaped, unquoted, with_slashes
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
 from bridge.spellings import nearest, plain
@@ -42,26 +42,55 @@ def read_properties(file: Path | str | None) -> Properties:
 
 @lru_cache(maxsize=16)
 def _parse(file: Path, content: bytes) -> Properties:
-    values: dict[str, Any] = {"lines": {}}
+    values: dict[str, Any] = {"lines": {}, "warnings": []}
     seen: dict[tuple[str, str], Line] = {}
     for line in lines_of(file, content):
         field = _field_of(line)
-        setting = SETTINGS[field]
-        try:
-            entry = _entry(line, setting)
-            _add(values, field, entry)
-        except Mistake as mistake:
-            raise line.error(str(mistake), mistake.example or setting.example) from None
-        except HsmError as error:
-            raise line.error(error.message, setting.example) from None
+        line = line.with_remarks(*SETTINGS[field].remarks(line))
+
+        entry = _add_line(values, field, line)
+        values["warnings"] += map(line.message, line.remarks)
 
         earlier = seen.setdefault((field, entry.name), line)
         if earlier is not line:
-            raise line.error(f"Line {earlier.number} has the same key. Keep one of them.")
+            cause = f"Line {earlier.number} has the same key. Keep one of them."
+            if len(_readings(line, SETTINGS[field])) > 1:
+                cause += " If a label has a colon or a blank, put a blank before `=`."
+            raise line.error(cause)
 
     properties = Properties(**values)
     _require_consistent(properties)
     return properties
+
+
+def _add_line(values: dict[str, Any], field: str, line: Line) -> Entry:
+    """Add the first reading of a line that has no mistake, and return it."""
+    setting = SETTINGS[field]
+    mistakes = []
+    for key, value in _readings(line, setting):
+        try:
+            entry = _entry(line, setting, key, value)
+            _add(values, field, entry)
+            return entry
+        except Mistake as mistake:
+            mistakes.append(mistake)
+        except HsmError as error:
+            mistakes.append(Mistake(error.message))
+
+    likeliest = next((each for each in mistakes if not isinstance(each, WrongStart)), mistakes[-1])
+    raise line.error(str(likeliest), likeliest.example or setting.example)
+
+
+def _readings(line: Line, setting: Setting) -> list[tuple[str, str]]:
+    """Return key and value. Java's format ends a label at a colon or a blank, but people mean it to go up to ``=``."""
+    if setting.placeholder not in ("LABEL", "FILE"):
+        return [line.split()]
+
+    usual = line.split(has_free_name=True)
+    longer = line.split_at_equals()
+    if longer is None or longer[0] == usual[0]:
+        return [usual]
+    return [usual, longer]
 
 
 def _add(values: dict[str, Any], field: str, entry: Entry) -> None:
@@ -95,9 +124,8 @@ def _unknown_key(line: Line, key: str, *, has_value: bool) -> HsmError:
     return line.error(f"{cause} {advice}", setting.example)
 
 
-def _entry(line: Line, setting: Setting) -> Entry:
-    placeholder = setting.key.partition(".")[2]
-    key, value = line.split(has_free_name=placeholder in ("LABEL", "FILE"))
+def _entry(line: Line, setting: Setting, key: str, value: str) -> Entry:
+    placeholder = setting.placeholder
     if not placeholder:
         return Entry(line, "", value)
 

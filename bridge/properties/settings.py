@@ -4,25 +4,24 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from enum import StrEnum
-from functools import cached_property, partial
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, NamedTuple
+from typing import Annotated, NamedTuple
 
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.declarations import checked_reasons
 from bridge.production.judge import FailOn
-from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key, user_name
-from bridge.properties.lines import Line, Mistake, bare, shown, unescaped, unquoted, with_slashes
+from bridge.properties import remarks
+from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
+from bridge.properties.lines import Line, Mistake, WrongStart, bare, shown, unescaped, unquoted, with_slashes
+from bridge.properties.option_values import label, user_name
 from bridge.properties.places import NamedPath, find_import, find_twin
 from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
 from bridge.text import TRUE_WORDS, absolute_path
-
-if TYPE_CHECKING:
-    from bridge.ca.key_certificates import KeyAuthority
 
 
 class Entry(NamedTuple):
@@ -55,11 +54,12 @@ class Setting:
     Attributes:
         key: with ``.NAME``, ``.LABEL`` or ``.FILE`` if there is a line for each of several. Only a NAME ignores case.
         parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
-        example: a line that works.
+        example: a line for the manual and for errors.
         meaning: for the manual's table.
         needs_files: whether a line asks for the machine's files, and so for an HSM before the first test. Java must
             know that before it starts this reader, so ``properties.late`` in rules.properties lists the other keys.
         parses_blank: whether a value counts even if it is empty, or looks like a comment.
+        remarks: returns sentences on what a line may mean otherwise than it is read.
     """
 
     key: str
@@ -69,6 +69,12 @@ class Setting:
     _: KW_ONLY
     needs_files: bool
     parses_blank: bool = False
+    remarks: Callable[[Line], Iterable[str]] = lambda _: ()
+
+    @property
+    def placeholder(self) -> str:
+        """NAME, LABEL or FILE; empty if there is only one line."""
+        return self.key.partition(".")[2]
 
 
 @dataclass(frozen=True)
@@ -78,6 +84,13 @@ class Import:
     line: Line
     path: Path
     passwords: Sequence[str] = field(repr=False)
+
+
+class LabelLine(NamedTuple):
+    """The label that a line gives an imported key."""
+
+    line: Line
+    label: str
 
 
 def _member(members: Iterable[StrEnum], entry: Entry) -> StrEnum:
@@ -103,9 +116,21 @@ def _import(entry: Entry) -> Import:
     return Import(entry.line, find_import(entry.line, entry.name), _either_password(entry))
 
 
+def _label(entry: Entry) -> LabelLine:
+    if not entry.word or "=" in bare(entry.written.replace("\\=", "")):
+        raise WrongStart("The value is the new label. If that has a `=`, put a backslash before it.")
+    return LabelLine(entry.line, label(entry.word))
+
+
 def _either_password(entry: Entry) -> Sequence[str]:
     """Return both readings of a password; its file shows which one is meant."""
     return (entry.value, entry.word)
+
+
+def _key_password(entry: Entry) -> Sequence[str]:
+    """Return all readings, also that of a label which goes up to ``=``; the key shows which one is meant."""
+    _, written = entry.line.split_at_equals() or ("", entry.written)
+    return tuple(dict.fromkeys([*_either_password(entry), *_either_password(entry._replace(written=written))]))
 
 
 def _switches(component: str, entry: Entry) -> Options:
@@ -141,7 +166,9 @@ def _chosen_path(entry: Entry) -> NamedPath | None:
 
 
 def _machine_file(key: str, path: str, what: str) -> Setting:
-    return Setting(key, _chosen_path, f"{key} = {path}", f"a path for {what}", needs_files=True)
+    return Setting(
+        key, _chosen_path, f"{key} = {path}", f"a path for {what}", needs_files=True, remarks=remarks.on_paths
+    )
 
 
 def _password_of(key: str, what: str) -> Setting:
@@ -155,6 +182,9 @@ class Properties:
 
     lines: Mapping[str, Line] = field(default_factory=dict)
     """The first line of each setting that the file has, by the name of its field."""
+
+    warnings: Sequence[str] = ()
+    """The remarks of its lines, as messages."""
 
     hsm_type: Annotated[
         HsmType | None,
@@ -194,6 +224,7 @@ class Properties:
             "twin = production",
             "the files or folders of a twin; in the file, with commas",
             needs_files=False,
+            remarks=remarks.on_paths,
         ),
     ] = ()
     users: Annotated[
@@ -234,13 +265,24 @@ class Properties:
             "import.test-keys.p12 = changeit",
             "a keystore or key file, with its password",
             needs_files=True,
+            remarks=remarks.on_file_name,
+        ),
+    ] = field(default_factory=dict)
+    labels: Annotated[
+        Mapping[str, LabelLine],
+        Setting(
+            "label.FILE",
+            _label,
+            "label.test-keys.p12 = signer",
+            "another label for an imported key",
+            needs_files=True,
         ),
     ] = field(default_factory=dict)
     key_passwords: Annotated[
         Mapping[str, Sequence[str]],
         Setting(
             "key-password.LABEL",
-            _either_password,
+            _key_password,
             "key-password.signer = changeit",
             "the password of an imported key, if it has its own",
             needs_files=True,
@@ -343,13 +385,6 @@ class Properties:
     def library_options(self) -> Options:
         """The options of the PKCS#11 library."""
         return self.jce if self.pkcs11 is None else self.pkcs11
-
-    @cached_property
-    def authority(self) -> "KeyAuthority":
-        """The test CA, which all clusters of this file in one process share."""
-        from bridge.ca.key_certificates import KeyAuthority  # X.509 is slow to load
-
-        return KeyAuthority()
 
 
 NO_PROPERTIES = Properties()

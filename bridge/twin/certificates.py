@@ -1,21 +1,15 @@
-"""Give key pairs their IDs and certificates, and choose those for the HSM's storage."""
+"""Give key pairs their IDs, and choose the certificates for the HSM's storage."""
 
 from __future__ import annotations
 
 import hashlib
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import replace
-from typing import cast
 
-from cryptography.hazmat.primitives.serialization import load_der_public_key
-
-from bridge.engine import Attribute, KeyType
+from bridge.engine import Attribute
 from bridge.engine.keys.attribute_rules import PRIVATE
-from bridge.engine.keys.material import PublicKey
 from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
-from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
-from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.objects import Certificate
 from bridge.engine.model.profiles import HsmType
 from bridge.importing import certificates
 from bridge.properties.settings import Properties
@@ -57,10 +51,10 @@ def note_missing_certificates(
         differences.add(f"certificates are only in {file}, because an {hsm_type} has no storage for them")
         return
 
-    given = _objects([each for each in certified if each.identity is None])
-    issued = sum(each.identity is not None for each in certified)
-    authorities = min(issued, 1)
-    if len(given) + issued + authorities > MAX_CERTIFICATES or not all(map(_fits, given)):
+    given = _objects([each for each in certified if each.certificate is None])
+    issued = [each.certificate for each in certified if each.certificate is not None]
+    has_test_ca = any(not each.issuer for each in issued)
+    if len(given) + len(issued) + has_test_ca > MAX_CERTIFICATES or not all(map(_fits, given)):
         differences.add(f"some certificates are only in {file}, because they exceed the HSM's storage")
 
     for each in certified:
@@ -72,23 +66,6 @@ def note_missing_certificates(
             )
 
 
-def with_issued_certificate(planned: PlannedKey, key: HsmObject, properties: Properties) -> PlannedKey:
-    """Return a planned key with the chain that it gets from the test CA, if any. ``key`` has its value.
-
-    Raises:
-        HsmError: as :func:`require_full_ml_dsa`.
-    """
-    if planned.identity is None:
-        return planned
-    if key.key_type is KeyType.ML_DSA:
-        require_full_ml_dsa("A certificate of an ML-DSA key")
-
-    public = cast(PublicKey, load_der_public_key(cast(bytes, key.attributes[Attribute.PUBLIC_KEY_INFO])))
-    authority = properties.authority
-    chain = (authority.certify(key.label, public, planned.identity), authority.certificate)
-    return replace(planned, chain=tuple(map(certificates.Certificate, chain)))
-
-
 def stored_certificates(keys: Sequence[PlannedKey], hsm_type: HsmType) -> list[Certificate]:
     """Return objects for the HSM's certificate storage, without handles: the keys' certificates, then issuers."""
     if hsm_type is HsmType.HSM1_MEDIUM:
@@ -98,7 +75,8 @@ def stored_certificates(keys: Sequence[PlannedKey], hsm_type: HsmType) -> list[C
 
 def _objects(with_chain: Sequence[PlannedKey]) -> list[Certificate]:
     leaves = [_object(each.chain[0], each.key.label, each.key.attributes[Attribute.ID]) for each in with_chain]
-    issuers = dict.fromkeys(issuer for each in with_chain for issuer in each.chain[1:])
+    own = {each.chain[0] for each in with_chain}
+    issuers = dict.fromkeys(issuer for each in with_chain for issuer in each.chain[1:] if issuer not in own)
     return leaves + [_object(issuer, "", b"") for issuer in issuers]
 
 

@@ -24,8 +24,9 @@ from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
 from bridge.store.home.creation import create_home, staged_home
 from bridge.store.home.probed_findings import write_probed
-from bridge.twin.certificates import stored_certificates, with_issued_certificate
+from bridge.twin.certificates import stored_certificates
 from bridge.twin.home_files import write_home_files
+from bridge.twin.issuing import with_issued_certificates
 from bridge.twin.keys import keys_with_values
 from bridge.twin.plan import Plan
 from bridge.twin.summary import log_line
@@ -109,7 +110,7 @@ def fill(
 
     users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
     keys = _keys(hsm, plan, first_user, progress or _logged_progress())
-    certified = [with_issued_certificate(*each, plan.properties) for each in zip(plan.keys, keys, strict=True)]
+    certified = with_issued_certificates(plan.keys, keys, plan.properties)
     objects: list[HsmObject | Certificate] = list(keys)
     for certificate in stored_certificates(certified, plan.hsm_type):
         handle = hsm.next_handle()

@@ -3,29 +3,32 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from weakref import WeakKeyDictionary
 
-from bridge.ca.identity import Identity
+from bridge.ca.certificate_options import DEFAULT_OPTIONS
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
 from bridge.engine.keys.attributes import Attributes
-from bridge.engine.keys.material import Key
-from bridge.properties.key_lines import KeyLine, key_line
-from bridge.properties.lines import Line, escaped
+from bridge.engine.keys.material import Key, PublicKey, describe
+from bridge.properties.key_lines import KeyLine, certificate_line, key_line
+from bridge.properties.lines import Line
+from bridge.properties.option_values import OF_SECRETS
 from bridge.properties.settings import Properties
-from bridge.spellings import nearest
 from bridge.twin.attributes import Uncopyable
+from bridge.twin.certificate_requests import with_default_certificate, with_requested_certificates
 from bridge.twin.differences import Differences
+from bridge.twin.import_labels import with_java_alias
 from bridge.twin.imports import Imported, KindCheck, replacement_for
+from bridge.twin.key_files import GivenKey
 from bridge.twin.keys import PlannedKey, keys_of
-from bridge.twin.material import entries_for, with_material, without_listed
+from bridge.twin.material import entries_for, kind_name, with_material, without_listed
 from bridge.twin.nodes import Node, Place
 from bridge.twin.values import new_value
 
-_ALL = "*"
+_MIN_SECRET_BITS = 112  # NIST SP 800-131A; below that, AWS generates no key in FIPS mode
 
 # All clusters of one file get the same values, so that one keystore file fits them all.
 _values = WeakKeyDictionary[KeyLine, Key]()
@@ -45,7 +48,11 @@ def require_users(properties: Properties, crypto_users: Collection[str]) -> None
 
 
 def with_declared(
-    of_twin: Sequence[PlannedKey], properties: Properties, imported: Imported, require_kind: KindCheck
+    of_twin: Sequence[PlannedKey],
+    properties: Properties,
+    imported: Imported,
+    require_kind: KindCheck,
+    differences: Differences,
 ) -> list[PlannedKey]:
     """Return the keys of the twin, the declared ones and the imported ones, with the certificates that they need.
 
@@ -56,44 +63,71 @@ def with_declared(
         HsmError: ``ARGUMENTS_BAD`` with the line that the cluster cannot follow.
     """
     twin_labels = {each.key.label for each in of_twin}
+    public_keys = {key.names[0].lower(): key for key in imported.keys if isinstance(key.value, PublicKey)}
     own = []
     for label, line in properties.keys.items():
         if label in twin_labels:
             cause = "The twin has a key with this label. Choose another label, or give the twin's pair a certificate."
-            raise line.line.error(cause, f"certificate.{escaped(label)} =")
-        own += _declared(label, line, properties.default_user, require_kind)
+            raise line.line.error(cause, certificate_line(label))
+        halves = _halves(label, line, public_keys.get(label.lower()), require_kind)
+        own += [_declared(half, line, properties.default_user, is_alone=len(halves) == 1) for half in halves]
+        _warn_if_short(label, line, differences)
 
-    of_twin, own = _with_imported(of_twin, own, imported)
-    keys = [*of_twin, *map(_with_default_certificate, own)]
-    keys = _with_requested_certificates(keys, properties)
+    given = with_java_alias(imported.keys, [*of_twin, *own], properties, differences)
+    of_twin, own = _with_imported(of_twin, own, given, properties)
+    keys = [*of_twin, *map(with_default_certificate, own)]
+    keys = with_requested_certificates(keys, properties)
     _require_distinct_ids(keys, properties)
     return keys
 
 
-def _declared(label: str, line: KeyLine, default_user: str | None, require_kind: KindCheck) -> list[PlannedKey]:
-    place = Place(line.line.file, "", 0)
-    entry = Node(place)
-    entry["attributes"] = Node(place)
-    entry["attributes"].update(line.attributes)
-    halves = _keys_of(entry, line.line)
-
+def _halves(label: str, line: KeyLine, public_key: GivenKey | None, require_kind: KindCheck) -> list[PlannedKey]:
+    """Return the secret key or the pair of a line; only the public key, if that alone is imported."""
+    halves = _keys_of(_entry(line.line, line.attributes), line.line)
     try:
         require_kind(halves[0].key.attributes)
     except HsmError as error:
-        raise line.line.error(error.message, key_line(label, replacement_for(halves[0].key.key_type))) from None
+        example = line.options.after(key_line(label, replacement_for(halves[0].key.key_type)))
+        raise line.line.error(error.message, example) from None
 
-    keys = []
-    for half in halves:
-        key = replace(half.key, owner=line.owner or default_user or "")
-        if key.object_class is not PUBLIC:
-            key = replace(key, shared_with=frozenset(line.shared))
-        elif line.public_label:
-            key = replace(key, attributes={**key.attributes, Attribute.LABEL: line.public_label})
+    if public_key is None or without_listed(halves, [public_key]):
+        return halves
 
-        has_identity = key.object_class is PRIVATE and line.identity != Identity()
-        identity = line.identity if has_identity else None
-        keys.append(replace(half, key=key, identity=identity, generate=partial(_value_of, line), has_defaults=False))
-    return keys
+    if of_pairs := sorted(line.options.values.keys() - OF_SECRETS.keys()):
+        raise line.line.error(f"Only the public key of this label is imported. Leave out {of_pairs[0]}.")
+    return _keys_of(_entry(line.line, {**line.attributes, "class": "public-key"}), line.line)
+
+
+def _entry(line: Line, attributes: Mapping[str, object]) -> Node:
+    place = Place(line.file, "", 0)
+    entry = Node(place)
+    entry["attributes"] = Node(place)
+    entry["attributes"].update(attributes)
+    return entry
+
+
+def _declared(half: PlannedKey, line: KeyLine, default_user: str | None, *, is_alone: bool) -> PlannedKey:
+    key = replace(half.key, owner=line.owner or default_user or "")
+    if key.object_class is not PUBLIC or is_alone:
+        key = replace(key, shared_with=frozenset(line.shared))
+    elif line.public_label:
+        key = replace(key, attributes={**key.attributes, Attribute.LABEL: line.public_label})
+
+    if key.object_class is PRIVATE and line.certificate != DEFAULT_OPTIONS:
+        half = replace(half, certificate=line.certificate)
+    return replace(half, key=key, generate=partial(_value_of, line), has_defaults=False)
+
+
+def _warn_if_short(label: str, line: KeyLine, differences: Differences) -> None:
+    length = line.attributes.get("key-length-bytes")
+    if isinstance(length, int) and (bits := 8 * length) < _MIN_SECRET_BITS:
+        longer = line.options.after(key_line(label, f"generic-secret {8 * bits}"))
+        differences.warn(
+            line.line.message(
+                f"This secret has only {bits} bits, and FIPS mode needs {_MIN_SECRET_BITS}.",
+                f"The file counts bits, where cloudhsm-cli counts bytes. For {bits} bytes, write: {longer}",
+            )
+        )
 
 
 def _keys_of(entry: Node, line: Line) -> list[PlannedKey]:
@@ -110,76 +144,46 @@ def _value_of(line: KeyLine, attributes: Attributes) -> Key:
 
 
 def _with_imported(
-    of_twin: Sequence[PlannedKey], declared: Sequence[PlannedKey], imported: Imported
+    of_twin: Sequence[PlannedKey],
+    declared: Sequence[PlannedKey],
+    imported: Mapping[GivenKey, Line],
+    properties: Properties,
 ) -> tuple[list[PlannedKey], list[PlannedKey]]:
     """Return the keys of the twin, and all others."""
     twin_labels = {each.key.label.lower() for each in of_twin}
     declared_labels = {each.key.label.lower() for each in declared}
-    unfit = set(without_listed([*of_twin, *declared], list(imported.keys)))
+    label_lines = {each.label: each.line for each in properties.labels.values()}
+    unfit = set(without_listed([*of_twin, *declared], list(imported)))
 
     own = list(declared)
     given = []
-    for key, line in imported.keys.items():
-        label = key.names[0].lower()
+    for key, line in imported.items():
+        label = key.names[0]
         if key not in unfit:
             given.append(key)
-        elif label in twin_labels:
+        elif label.lower() in twin_labels:
             raise line.error(f"The {key} has another type or size than the twin's key of that label: replace it.")
-        elif label not in declared_labels:
+        elif label.lower() not in declared_labels:
             (entry,) = entries_for([key])
             own += _keys_of(entry, line)
             given.append(key)
+        elif label in label_lines:
+            kind = kind_name(describe(key.value, key.secret_type))
+            raise label_lines[label].error(f"The imported key is {kind}, but the line key.{label} declares another.")
 
     keys = with_material([*of_twin, *own], given, Differences())
+    _require_private_values(keys, imported)
     return keys[: len(of_twin)], keys[len(of_twin) :]
 
 
-def _with_default_certificate(planned: PlannedKey) -> PlannedKey:
-    if _lacks_certificate(planned):
-        return replace(planned, identity=Identity())
-    return planned
-
-
-def _lacks_certificate(planned: PlannedKey) -> bool:
-    """Return whether a private key has no certificate, or only the default one. Without a label, it needs none."""
-    has_own = planned.chain or planned.identity not in (None, Identity())
-    return planned.key.object_class is PRIVATE and bool(planned.key.label) and not has_own
-
-
-def _with_requested_certificates(keys: Sequence[PlannedKey], properties: Properties) -> list[PlannedKey]:
-    requests = properties.certificates
-    _require_pairs(keys, properties)
-
-    by_pair = {}
+def _require_private_values(keys: Sequence[PlannedKey], imported: Mapping[GivenKey, Line]) -> None:
+    lines = {key.file: line for key, line in imported.items()}
     for each in keys:
-        if each.key.object_class is PRIVATE and each.key.label in requests:
-            by_pair[each.pair] = requests[each.key.label]
-        elif _ALL in requests and _lacks_certificate(each):
-            by_pair[each.pair] = requests[_ALL]
-
-    certified = []
-    for each in keys:
-        request = by_pair.get(each.pair)
-        if request and request.key_id is not None:
-            each = each.with_id(request.key_id)
-        if request and each.key.object_class is PRIVATE:
-            own = each.identity or Identity()
-            subject, names = request.identity
-            each = replace(each, identity=Identity(subject or own.subject, (*own.names, *names)))
-        certified.append(each)
-    return certified
-
-
-def _require_pairs(keys: Sequence[PlannedKey], properties: Properties) -> None:
-    labels = {each.key.label for each in keys if each.key.object_class is PRIVATE} - {""}
-    for label, request in properties.certificates.items():
-        if label == _ALL and request.key_id is not None:
-            raise request.line.error("Each pair needs an ID of its own, so name its label.", f"certificate.{_ALL} =")
-        if label != _ALL and label not in labels:
-            example = key_line(label, "rsa 2048")
-            if labels:
-                example = f"certificate.{escaped(nearest(label, sorted(labels)))} ="
-            raise request.line.error(f"No private key has the label {label!r}.", example)
+        if each.file and each.key.object_class is PRIVATE and isinstance(each.value, PublicKey):
+            raise lines[each.file].error(
+                f"The file has only a public key, but its label belongs to the pair {each.key.label!r}. "
+                "Import the private key, or give this one another label."
+            )
 
 
 def _require_distinct_ids(keys: Sequence[PlannedKey], properties: Properties) -> None:

@@ -15,6 +15,11 @@ class Differences:
     def __init__(self) -> None:
         # By difference. The inner dictionary is a set that keeps its order.
         self._names: dict[str, dict[str, None]] = {}
+        self._warnings: list[str] = []
+
+    def warn(self, message: str) -> None:
+        """Add a whole message, which names its own place."""
+        self._warnings.append(message)
 
     def add(self, difference: str, name: object = None) -> None:
         """Add a difference, which is a clause that continues "In the twin, "."""
@@ -29,9 +34,10 @@ class Differences:
                 self.add("fields that hsmbridge does not know are left out", name)
 
     def sentences(self, where: str = "the twin") -> tuple[str, ...]:
-        """Return one printable line for each difference."""
+        """Return one printable line for each warning and each difference."""
         named = self._names.items()
-        return tuple(message_line(_sentence(f"In {where}, {difference}", list(names))) for difference, names in named)
+        lines = (message_line(_sentence(f"In {where}, {difference}", list(names))) for difference, names in named)
+        return (*self._warnings, *lines)
 
 
 def _sentence(difference: str, names: list[str]) -> str:

@@ -11,6 +11,7 @@ from bridge.importing.entries import unique_names
 from bridge.store.disk.layout import C_FILE, CONFIG_FILE
 from bridge.store.disk.private_files import replace_file
 from bridge.twin.certificates import KEYSTORE
+from bridge.twin.issuing import authority_of
 from bridge.twin.keys import PlannedKey
 from bridge.twin.keystore_file import keystore_file, trust_store
 from bridge.twin.plan import Plan
@@ -37,7 +38,7 @@ def write_home_files(home: Path, plan: Plan, keys: Sequence[PlannedKey]) -> None
 def _write_certificate_files(home: Path, plan: Plan, keys: Sequence[PlannedKey]) -> None:
     """Write the keystore, and all that a client must trust: the test CA, and the roots of imported certificates."""
     properties = plan.properties
-    aliases = {properties.authority.certificate: "test-ca"}
+    aliases = {authority_of(properties, keys).certificate: "test-ca"}
     for alias, certificate in plan.trusted.items():
         aliases.setdefault(certificate.der, alias)
     for each in keys:

@@ -9,13 +9,14 @@ from typing import NamedTuple
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.import_checks import import_value
-from bridge.engine.keys.material import describe, encode
+from bridge.engine.keys.material import Key, PrivateKey, PublicKey, describe, encode
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import Source, SourceKey, is_placeholder, unique_names
 from bridge.properties.key_lines import key_line
 from bridge.properties.lines import Line, escaped
 from bridge.properties.settings import Import, Properties
 from bridge.twin.differences import Differences
+from bridge.twin.import_labels import label_line, with_labels
 from bridge.twin.key_files import GivenKey, keys_in, read_key_file
 
 KindCheck = Callable[[Attributes], None]
@@ -43,7 +44,7 @@ def replacement_for(key_type: object) -> str:
 
 
 def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
-    """Return what the files hold. Each key has its alias as its only name.
+    """Return what the files hold. Each key has its label as its only name.
 
     Raises:
         HsmError: with the line of a file that does not open, that has the alias of another file's key, or that has a
@@ -51,20 +52,21 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
     """
     key_passwords = [password for group in properties.key_passwords.values() for password in group]
     declared = {label.lower() for label in properties.keys}
-    sources = {}
+    sources = {each.path: _read(name, each, key_passwords) for name, each in properties.imports.items()}
+    sources = with_labels(sources, properties)
     for each in properties.imports.values():
-        sources[each.path] = _without_replaced(each, _read(each, key_passwords), declared, require_kind)
+        sources[each.path] = _without_replaced(each, sources[each.path], declared, require_kind)
 
+    names = {each.path: name for name, each in properties.imports.items()}
     lines = {each.path: each.line for each in properties.imports.values()}
     by_alias: dict[str, GivenKey] = {}
-    for key in keys_in(sources, Differences()):
+    # A pair has its public key anyway, so a file with that comes last.
+    for key in sorted(keys_in(sources, Differences()), key=lambda each: isinstance(each.value, PublicKey)):
         alias = key.names[0] or key.file.stem
         earlier = by_alias.setdefault(alias, replace(key, names=(alias,)))
-        if encode(earlier.value) != encode(key.value):
-            raise lines[key.file].error(
-                f"{earlier.file.name} has another key with the alias {alias!r}. "
-                "Import only one of the files, or rename one key with `keytool -changealias`."
-            )
+        if not _contains(earlier.value, key.value):
+            cause = f"{earlier.file.name} has another key with the alias {alias!r}. Give one of them another label."
+            raise lines[key.file].error(cause, label_line(f"{names[key.file]}:{alias}", f"{alias}-2"))
 
     entries = dict.fromkeys(entry for source in sources.values() for entry in source.trusted.items())
     aliases = unique_names((alias for alias, _ in entries), others=by_alias)
@@ -72,20 +74,37 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
     return Imported({key: lines[key.file] for key in by_alias.values()}, trusted)
 
 
-def _read(file: Import, key_passwords: Sequence[str]) -> Source:
+def _contains(value: Key, other: Key) -> bool:
+    if isinstance(value, PrivateKey) and isinstance(other, PublicKey):
+        value = value.public_key()
+    return encode(value) == encode(other)
+
+
+def _read(name: str, file: Import, key_passwords: Sequence[str]) -> Source:
     from bridge.importing.reading import LockedKey  # it is slow to load
 
     try:
-        return read_key_file(file.path, file.passwords, key_passwords)
+        return _read_any_key(file, key_passwords)
     except LockedKey as error:
         cause = f"The key {error.alias!r} has another password than its file, and no line has it."
         raise file.line.error(cause, f"key-password.{escaped(error.alias)} = ITS_PASSWORD", error.code) from None
     except HsmError as error:
         if error.code is not ReturnCode.PIN_INCORRECT:
             raise file.line.error(error.message.removesuffix(" Nothing was changed."), code=error.code) from None
-        key, _ = file.line.split(has_free_name=True)
         cause = f"Wrong password for {file.path}, or the file is damaged. Write a backslash in a password twice."
-        raise file.line.error(cause, f"{key} = ITS_PASSWORD", error.code) from None
+        raise file.line.error(cause, f"import.{escaped(name)} = ITS_PASSWORD", error.code) from None
+
+
+def _read_any_key(file: Import, key_passwords: Sequence[str]) -> Source:
+    """Read a file as ``hsmbridge import`` does, or else as a public key, which that command refuses."""
+    from bridge.importing.public_keys import read_public_key  # it is slow to load
+
+    try:
+        return read_key_file(file.path, file.passwords, key_passwords)
+    except HsmError as error:
+        if error.code is ReturnCode.DATA_INVALID and (source := read_public_key(file.path)):
+            return source
+        raise
 
 
 class _Refusal(NamedTuple):

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bridge.engine import HsmError, KeyType, ReturnCode
+from bridge.engine import Attribute, HsmError, KeyType, ReturnCode
 from bridge.engine.keys.import_checks import import_value
 from bridge.engine.keys.material import Key
 from bridge.importing.certificates import Certificate, by_subject, chain_from
@@ -27,12 +27,13 @@ _ORIGIN = (
 
 @dataclass(frozen=True, eq=False)
 class GivenKey:
-    """A private or secret key from a file.
+    """A key from a file.
 
     Attributes:
         names: the labels that it may be meant for: its alias, and for a file's only key the file's name.
-        secret_type: None for a private key.
+        secret_type: None for the half of a pair.
         chain: its certificate and the issuers, also from other files; it may be empty.
+        is_nameless: whether its alias comes from the name of the file.
     """
 
     file: Path
@@ -40,6 +41,7 @@ class GivenKey:
     value: Key = field(repr=False)
     secret_type: KeyType | None
     chain: tuple[Certificate, ...]
+    is_nameless: bool
 
     def __str__(self) -> str:
         return f"key {self.names[0]!r} of {self.file}"
@@ -82,7 +84,8 @@ def keys_in(sources: Mapping[Path, Source], differences: Differences) -> list[Gi
             names = [entry.alias]
             if len(source.keys) == 1:
                 names.append(file.stem)
-            keys.append(GivenKey(file, tuple(names), value, entry.key_type, _chain(file, entry, certificates)))
+            chain = _chain(file, entry, certificates)
+            keys.append(GivenKey(file, tuple(names), value, entry.key_type, chain, entry.is_nameless))
 
     in_chains = {each for key in keys for each in key.chain}
     for file, source in sources.items():
@@ -147,7 +150,7 @@ def _value(entry: SourceKey, differences: Differences) -> Key | None:
 
 
 def _chain(file: Path, entry: SourceKey, certificates: Sequence[Certificate]) -> tuple[Certificate, ...]:
-    if entry.key_type is not None:
+    if entry.form is not Attribute.PRIVATE_KEY_INFO:
         return ()
 
     public_key = public_key_of(entry.value)

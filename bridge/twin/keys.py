@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from bridge.ca.identity import Identity
+from bridge.ca.certificate_options import CertificateOptions
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC, RULES, SECRET
 from bridge.engine.keys.attributes import Attributes, key_type_of
@@ -59,7 +59,7 @@ class PlannedKey:
         value: the secret, private or public key, if the files give it.
         file: the key file that gives the value.
         chain: the certificate of a private key from a key file, and its issuers.
-        identity: set if a private key gets a certificate of the test CA instead.
+        certificate: set if a private key gets a new certificate instead.
         generate: makes the value, unless the files give it.
     """
 
@@ -71,13 +71,13 @@ class PlannedKey:
     value: Key | None = field(default=None, repr=False)
     file: Path | None = None
     chain: tuple[Certificate, ...] = ()
-    identity: Identity | None = None
+    certificate: CertificateOptions | None = None
     generate: Callable[[Attributes], Key] = field(default=new_value, repr=False)
 
     @property
     def is_certified(self) -> bool:
         """Whether it has a certificate, or will get one."""
-        return bool(self.chain) or self.identity is not None
+        return bool(self.chain) or self.certificate is not None
 
     def with_id(self, key_id: bytes) -> PlannedKey:
         """Return this key with another ID."""

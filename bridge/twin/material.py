@@ -9,7 +9,7 @@ from dataclasses import replace
 from bridge.engine import Attribute, KeyType
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
 from bridge.engine.keys.attributes import Attributes, key_type_of
-from bridge.engine.keys.material import describe, encode, size_name
+from bridge.engine.keys.material import PublicKey, describe, encode, size_name
 from bridge.engine.notations import FIELDS
 from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
@@ -31,6 +31,8 @@ def entries_for(given: Iterable[GivenKey]) -> list[Node]:
         attributes = Node(place)
         attributes.update({name: field.show(facts[field.attribute]) for name, field in fields.items()})
         attributes.update(label=key.names[0], local=False)
+        if isinstance(key.value, PublicKey):
+            attributes["class"] = "public-key"
 
         entry = Node(place)
         entry["attributes"] = attributes

@@ -51,7 +51,7 @@ class Plan:
         passwords: those of the crypto users who have their own.
         trusted: by alias, the imported certificates that belong to no key.
         kms_keys: those for AWS's API, which are not in the cluster.
-        notes: sentences on what the twin cannot copy from the files.
+        notes: warnings on the properties, and sentences on what the twin cannot copy from the files.
         production: the cluster that the files describe, whatever options override; None if they describe none.
         probed: what the probe has measured on that cluster.
         is_twin: whether it was made from files.
@@ -129,7 +129,7 @@ def plan_of(
         passwords=properties.users,
         trusted=trusted,
         kms_keys=tuple(kms_keys),
-        notes=differences.sentences("the twin" if paths else "the cluster"),
+        notes=(*properties.warnings, *differences.sentences("the twin" if paths else "the cluster")),
         production=production,
         probed=probed,
         is_twin=bool(paths),
@@ -152,7 +152,7 @@ def _all_keys(
     check = partial(require_kind, mode=mode, profile=profile)
     imported = read_imports(properties, check)
     of_twin = possible_keys(listed, mode, profile, differences)
-    keys = with_ids(with_declared(of_twin, properties, imported, check))
+    keys = with_ids(with_declared(of_twin, properties, imported, check, differences))
 
     require_room_for_keys(keys, profile)
     note_missing_certificates(keys, hsm_type, properties, differences)

@@ -1,3 +1,4 @@
+import shutil
 from pathlib import Path
 
 import pytest
@@ -15,3 +16,9 @@ def save(tmp_path, monkeypatch):
         return file
 
     return save_file
+
+
+@pytest.fixture
+def beside(stock, save):
+    """The files of :mod:`support.cli.stock` lie beside hsmbridge.properties."""
+    shutil.copytree(stock, "resources", dirs_exist_ok=True)

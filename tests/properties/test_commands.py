@@ -103,3 +103,12 @@ def test_a_volume_starts_again_with_the_same_keys_and_refuses_others(save, tmp_p
 
     with pytest.raises(HsmError, match="was created with --properties of content"):
         make_ready(home, properties=str(save(FILE.replace(" owner=batch", ""))))
+
+
+def test_a_volume_compares_the_dates_of_certificates_as_they_are_written(save, tmp_path):
+    home = tmp_path / "home"
+    make_ready(home, properties=str(save("key.a = p256 not-after=+30d")))
+    make_ready(home, properties=str(save("key.a = p256 not-after=+30d # read again")))
+
+    with pytest.raises(HsmError, match="was created with --properties of content"):
+        make_ready(home, properties=str(save("key.a = p256 not-after=+31d")))

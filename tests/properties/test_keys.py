@@ -1,50 +1,20 @@
 """Declared and imported keys, with their certificates. OpenSSL checks the files."""
 
-import json
 import shutil
-from contextlib import closing
 from pathlib import Path
 
 import pytest
 from cryptography import x509
 
-from bridge.cluster import Cluster
-from bridge.engine import Attribute, HsmError
+from bridge.engine import Attribute
 from bridge.engine.keys.material import size_name
 from bridge.server.home_lock import is_served
 from bridge.testing.hsm import TemporaryHsm
+from properties.clusters import certificates_of, keys_of, list_pairs, refusal
 from support.cli.importer import der, public_key
 from support.cli.stock import KEY_PASSWORD, PASSWORD, shell
 
 USERS = "user.orders = test-password\nuser.batch = other-password\n"
-
-
-def keys_of(hsm):
-    with closing(Cluster(hsm.home)) as cluster:
-        return {each.label: each for each in cluster.first().all()}
-
-
-def certificates_of(hsm):
-    return {each.label: each for each in hsm.session.certificates()}
-
-
-def list_pairs(**ids):
-    pairs = [
-        {"attributes": {"label": label, "id": ids[label], "key-type": "ec", "curve": "secp256r1"}} for label in ids
-    ]
-    Path("resources/keys.json").write_text(json.dumps({"matched_keys": pairs}))
-
-
-def refusal(file):
-    with pytest.raises(HsmError) as caught:
-        TemporaryHsm(properties=file)
-    return caught.value.message
-
-
-@pytest.fixture
-def beside(stock, save):
-    """The files of :mod:`support.cli.stock` lie beside hsmbridge.properties."""
-    shutil.copytree(stock, "resources", dirs_exist_ok=True)
 
 
 @pytest.mark.parametrize(
@@ -244,6 +214,9 @@ class TestImport:
         message = refusal(save(f"import.named.p12 = {PASSWORD}\nimport.server.key ="))
 
         assert "line 2: named.p12 has another key with the alias 'server'" in message
+        example = message.partition(" For example: ")[2]
+        with TemporaryHsm(properties=save(f"import.named.p12 = {PASSWORD}\nimport.server.key =\n{example}")) as hsm:
+            assert keys_of(hsm)["server-2"].attributes[Attribute.PUBLIC_KEY_INFO] == public_key("resources/ec.pem")
 
     def test_two_trusted_certificates_with_one_alias_both_stay(self, save):
         shutil.copy("resources/ec.pem", "ca.crt")

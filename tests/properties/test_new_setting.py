@@ -72,8 +72,9 @@ EFFECTS = {
     ),
     "environment_login": Effect("environment-login = orders", lambda made: made.user == "orders"),
     "keys": Effect("key.data = aes 256", lambda made: "data" in made.labels("orders")),
-    "imports": Effect("import.old-keys.jks = source-password", lambda made: "signer" in made.labels("orders")),
-    "key_passwords": Effect("key-password.signer = signer-password", lambda made: "signer" in made.labels("orders")),
+    "imports": Effect("import.old-keys.jks = source-password", lambda made: "Seal" in made.labels("orders")),
+    "labels": Effect("label.signer = Seal", lambda made: "signer" not in made.labels("orders")),
+    "key_passwords": Effect("key-password.signer = signer-password", lambda made: "Seal" in made.labels("orders")),
     "certificates": Effect(
         'certificate.legacy = subject="CN=Legacy"', lambda made: "CN=Legacy" in made.subjects("keystore.p12", "keys")
     ),

@@ -1,4 +1,4 @@
-"""The file is read as people type and save it, and a mistake gets its line, its cause and a line that works."""
+"""The file is read as people type and save it, and a mistake gets its line, its cause and an example."""
 
 from dataclasses import fields, is_dataclass
 from pathlib import Path
@@ -11,6 +11,7 @@ from jpype import JClass
 from bridge.engine import HsmError
 from bridge.jvm.host import ensure_jvm
 from bridge.properties.lines import Line, lines_of, unescaped
+from bridge.properties.options import Options
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import SETTINGS
 from bridge.twin.plan import plan_of
@@ -33,7 +34,7 @@ keystore = target/keys.p12
 
 def meaning(value):
     """Return what a file says, without its lines."""
-    if isinstance(value, Line):
+    if isinstance(value, Line | Options):
         return None
     if is_dataclass(value):
         return [meaning(getattr(value, each.name)) for each in fields(value)]
@@ -128,6 +129,26 @@ def test_each_encoding_with_the_line_ends_of_windows(save, encoding):
         ("key.a = p256 names=a.test,10.0.0.1", "key.a = p256 names=DNS:A.test, IP:10.0.0.1"),
         ("key.a = p256 public-label=b sign=false", "key.a = p256,public-label=b,sign=false"),
         ("key.a = p256 subject=CN=a,ST=b", """key.a = p256 subject='CN="a"; S=b'"""),
+        ('key.a = p256 subject="CN=My Shop,O=c" id=01', "key.a = p256 subject=CN=My Shop, O=c id=01 # the shop"),
+        ('key.a = p256 subject="O=a, Inc." id=01', 'key.a = p256 subject="O="a, Inc."", id=01'),
+        ('key.a = p256 subject="DNQ=a=" names=b', 'key.a = p256 subject="DNQ=a=" names="b"'),
+        ("key.a = p256 subject=organizationIdentifier=a", "key.a = p256 subject=OID.2.5.4.97=a"),
+        ("key.a = p256 names=urn:a:b,a@b.test", "key.a = p256 names=URI:urn:a:b, email:a@b.test"),
+        ("key.a = p256 purpose=timeStamping", "key.a = p256 purpose=time-stamping"),
+        ("key.a = p256 purpose=ca,serverAuth", "key.a = p256 purpose=CA, 1.3.6.1.5.5.7.3.1"),
+        ("key.a = p256 not-before=2020-01-01", "key.a = p256 notBefore=2020-01-01T01:00+01:00"),
+        ("key.a = p256 not-after=2020-01-01", "key.a = p256 not-after=2020-01-01T23:59:59Z"),
+        ("key.orders:signing = ec p256 id=01", "key.orders:signing=ec p256 id=01"),
+        ("key.my key = aes 256", "key.my key=aes 256"),
+        (r"key.a\: b = aes 256", "key.a: b = aes 256"),
+        ("key.a:rsa = rsa 2048", "key.a:rsa=rsa 2048"),
+        ("key.a = aes 256 id=01", "key.a:aes 256 id=01"),
+        ("certificate.a:b = names=c", "certificate.a:b=names=c"),
+        ("certificate.a = names=c", "certificate.a:names=c"),
+        ("label.a.p12:b = c", "label.a.p12:b=c"),
+        ("import.test/new keys.p12 = a", "import.test/new keys.p12=a"),
+        ("import.classpath:test/new keys.p12 = a", "import.classpath:test/new keys.p12=a"),
+        ("twin = /work/a", r"twin = \\work\\a"),
         ("keystore =", "keystore = true"),
         ("certificate.* =", "certificate.* = true"),
         ("keystore = target/new.p12", r'keyStore = "target\new.p12" # for Jetty'),
@@ -201,10 +222,17 @@ def test_an_unknown_key_names_the_nearest(save, key, nearest):
         ("key.a = aes 256 subject=CN=a", "has no 'subject'"),
         ("key.a = aes 256 id=one", "hexadecimal"),
         ("key.a = aes 256 shared=nobody", "no crypto user 'nobody'"),
-        ("key.a = p256 subject=CN=My Shop", "needs quotes"),
-        ("key.a = p256 subject=C=Germany", "C has two letters"),
+        ("key.a = p256 public-label=My Shop", "needs quotes"),
+        ("key.a = p256 subject=Shop", "KEYWORD=VALUE"),
+        ("key.a = p256 subject=C=Österreich", "only letters, digits"),
+        pytest.param("key.a = p256 subject=CN=a" + ', O="b' * 2000, "at most 10,000 characters", id="long subject"),
+        ("key.a = p256 purpose=tls", "serverAuth, clientAuth"),
+        ("key.a = p256 purpose=timeStamping,ca", "no other purpose"),
+        ("key.a = p256 not-after=31.12.2030", "2030-12-31"),
+        ("key.a = p256 not-after=+9999999d", "2030-12-31"),
+        ("key.a = p256 not-before=1949-01-01", "from 1970 on"),
         ("key.a = p256 names=a.test:443", "without a port"),
-        ("key.a = p256 subject=SERIALNUMBER=a_b", "SERIALNUMBER has only"),
+        ("key.a = p256 subject=SERIALNUMBER=a_b", "SERIALNUMBER have only"),
         ("key.a = p256 subject=DC=ü", "in ASCII"),
         ("key.a = p256 public-label= sign=false", "with a value"),
         ("key.a.extractable = false", "in the same line"),
@@ -217,15 +245,108 @@ def test_an_unknown_key_names_the_nearest(save, key, nearest):
         (r"user.orders = pass\unknown", "four hexadecimal digits"),
     ],
 )
-def test_a_mistake_gets_its_line_its_cause_and_a_line_that_works(save, line, cause):
+def test_a_mistake_gets_its_line_its_cause_and_an_example_that_works(save, line, cause):
     before = "mode = \\\n  fips\n\nuser.app = test-password\n"
 
-    message, _, example = refusal(save(before + line)).partition(" This line works: ")
+    message, _, example = refusal(save(before + line)).partition(" For example: ")
 
     assert "hsmbridge.properties, line 5: " in message
     assert cause in message
     assert example
     assert plan_of(properties=read_properties(save(before + example))).mode == "fips"
+
+
+@pytest.mark.parametrize(
+    ("line", "example"),
+    [
+        ("key.a = aes 32 extractable=false", "key.a = aes 256 extractable=false"),
+        ("key.a = aes 16 bytes", "key.a = aes 128"),
+        ("key.a = aes 256 extractible=no id=01", "key.a = aes 256 extractable=no id=01"),
+        ("key.a = aes 256 id=one colour=red extractable=false", "key.a = aes 256 id=0x01 extractable=false"),
+        ("key.a = dsa extractable=false", "key.a = rsa 2048 extractable=false"),
+        ("key.a = rsa 1024 subject=CN=a b extractable=false", "key.a = rsa 2048 subject=CN=a b extractable=false"),
+        ("key.a.extractable = false", "key.a = rsa 2048 extractable=false"),
+        ("key.orders:signing=ec p999 sign=true", "key.orders:signing = ec secp256r1 sign=true"),
+        ("key.my key=dsa", "key.my key = rsa 2048"),
+        ("key.a: aes 32 sign=false", "key.a = aes 256 sign=false"),
+        ("certificate.a:b=names=c id=x", "certificate.a:b = names=c id=0x01"),
+    ],
+)
+def test_an_example_keeps_the_label_and_the_options(save, line, example):
+    assert refusal(save(f"mode = fips\n{line}")).endswith(f" For example: {example}")
+
+
+@pytest.mark.parametrize("line", ["twin=production", "import.test-keys.p12 = changeit"])
+def test_the_line_that_failed_is_no_example(save, line):
+    message = refusal(save(line))
+
+    assert "line 1: " in message
+    assert "example" not in message.partition("line 1: ")[2].replace(str(Path.cwd()), "")
+
+
+@pytest.mark.parametrize("written", [r"\\server\share\a", r'"\\\\server\\share\\a"', "//server/share/a"])
+def test_a_unc_path_keeps_its_server(save, written):
+    assert read_properties(save(f"keystore = {written}")).keystore.path == Path("//server/share/a")
+
+
+def test_a_path_in_quotes_may_have_what_begins_a_comment(save):
+    file = read_properties(save('keystore = "build #1/keys.p12" # for Jetty\ntwin = "a #1", b#2 # two'))
+
+    assert file.keystore.path == Path.cwd() / "build #1/keys.p12"
+    assert [each.path.name for each in file.twin] == ["a #1", "b#2"]
+    assert not file.warnings
+
+
+CAUSES = {"#": "put the path in quotes", "share": "only Windows can open", "encoding": "save the file as UTF-8"}
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("twin = production #1", "#"),
+        (r"twin = \\server\share\production", "share"),
+        (r"import.\\server\share\keys.p12 = a", "share"),
+        ("key.a = p256 subject=\u201cCN=a\u201d", "encoding"),
+        ("import.\u20ac.p12 = a", "encoding"),
+    ],
+)
+def test_an_error_names_what_was_read_otherwise(save, line, cause):
+    assert CAUSES[cause] in refusal(save(line, "cp1252"))
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("keystore = build #1/keys.p12", "#"),
+        (r"ca = \\server\share\ca.pem", "share"),
+        ("key.\u0152uvre = aes 256", "encoding"),
+        ("key.\xc3\xa4 = aes 256 # UTF-8 in a file with a \xe4", "encoding"),
+    ],
+)
+def test_a_line_that_is_read_otherwise_gets_a_warning(save, line, cause):
+    (warning,) = plan_of(properties=read_properties(save(f"# \u20ac\nkey.\xe4 = aes 128\n{line}", "cp1252"))).notes
+
+    assert "hsmbridge.properties, line 3: " in warning
+    assert CAUSES[cause] in warning
+
+
+def test_a_password_in_windows_1252_is_the_one_that_java_reads(save):
+    ensure_jvm()
+    file = save("user.app = pass\u20acword", "cp1252")
+    theirs = JClass("java.util.Properties")()
+    theirs.load(JClass("java.io.ByteArrayInputStream")(file.read_bytes()))
+
+    assert read_properties(file).users == {"app": str(theirs["user.app"])}
+
+
+@pytest.mark.parametrize(("bits", "warnings"), [(32, 1), (104, 1), (112, 0)])
+def test_a_short_secret_gets_a_warning_with_its_unit(save, bits, warnings):
+    notes = plan_of(properties=read_properties(save(f"key.a = hmac {bits} extractable=false"))).notes
+
+    assert len(notes) == warnings
+    assert all(
+        each.endswith(f"{bits} bytes, write: key.a = generic-secret {8 * bits} extractable=false") for each in notes
+    )
 
 
 def test_a_key_that_stands_twice_names_both_lines(save):
@@ -252,6 +373,14 @@ def test_a_key_that_stands_twice_names_both_lines(save):
         "key.a = aes 256 shared=a,\\\nuser.app:s3cr3t",
         "key.a = p256 names=a,\\\nuser.app:s3cr3t",
         "configure-pkcs11 = --pin=app:s3cr3t",
+        "key.a = aes 32 sign=true \\\nuser.app s3cr3t",
+        "key.a = aes 32 \\\nkeystore-password = s3cr3t",
+        "key.a = rsa 1 subject=CN=a\\\nuser.app=s3cr3t",
+        "key.a = rsa 1 subject=CN=a \\\nuser.app s3cr3t",
+        "key.a = rsa 1 public-label=a\\\nuser.app:s3cr3t",
+        "key.a = p256 issuer=a\\\nuser.app:s3cr3t",
+        "key.a = rsa 1 names=https://app:s3cr3t@a.test",
+        "label.a = b\\\nuser.app=s3cr3t",
     ],
 )
 def test_no_error_has_a_password(save, text):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -29,6 +29,7 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.properties.reading import read_properties
+from bridge.properties.settings import Properties
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import LOGIN
@@ -143,14 +144,22 @@ def _declarations(plan: Plan) -> list[str]:
         json.dumps([each.key.label, each.key.owner, sorted(each.key.shared_with), _names(each)]) for each in plan.keys
     ]
     trusted = [hashlib.sha256(each.der).hexdigest() for each in plan.trusted.values()]
-    return [switches, str(plan.properties.wants_files), *keys, *trusted]
+    return [switches, str(plan.properties.wants_files), *keys, *trusted, *_as_written(plan.properties)]
+
+
+def _as_written(properties: Properties) -> Iterator[str]:
+    """Yield the other options of certificates as they are written, because a date such as +30d moves."""
+    for lines in (properties.keys, properties.certificates):
+        for label, line in lines.items():
+            for name in line.options.mended.keys() & {"purpose", "issuer", "not-before", "not-after"}:
+                yield json.dumps([label, line.options.mended[name]])
 
 
 def _names(key: PlannedKey) -> list[str]:
-    if key.identity is None:
+    if key.certificate is None:
         return []
-    subject, names = key.identity
-    return [subject.rfc4514_string() if subject else "", *(str(name.value) for name in names)]
+    subject = key.certificate.subject
+    return [subject.rfc4514_string() if subject else "", *(str(name.value) for name in key.certificate.names)]
 
 
 def _digest(plan: Plan, *further: str) -> str | None:

@@ -1,0 +1,139 @@
+"""Split the value of a line into words and options of the form NAME=VALUE, and parse the options."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from bridge.engine import HsmError
+from bridge.properties.lines import Mistake, bare, may_be_secret, shown
+from bridge.properties.option_values import OF_PAIRS, Option
+from bridge.quoting import one_of
+from bridge.spellings import is_similar, member_of, nearest
+
+_OPTION = rf"(?:cka_)?(?:{'|'.join(OF_PAIRS).replace('-', '[-_]?')})\s*="
+_AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | [\s,]++\# )"
+_LIST_GOES_ON = rf",\s*+(?!{_OPTION}|\#)"
+
+_SUBJECT = rf"""
+    "[^"]*+" {_AFTER_VALUE}
+    | "[^"]*=" .*? " {_AFTER_VALUE}
+    | (?!["']|{_OPTION}) (?: (?<==)"[^"]*+" | [^\s,] | {_LIST_GOES_ON} | \ \+\ | \s++(?![\#,]|[^\s,=]++\s*+=|\Z) )++
+"""
+"""keytool's form has quotes of its own, and blanks. It may be pasted into quotes, or without any."""
+
+_WORD = re.compile(
+    rf"""(?P<comment>\#.*)
+    | (?P<name> (?P<is_subject>subject) | [^\s,=]++) \s*+ = \s*+
+      (?P<value>
+        (?(is_subject) (?:{_SUBJECT}) | (?!) )
+        | "[^"]*" | '[^']*' | (?={_OPTION}) | (?: [^\s,] | {_LIST_GOES_ON} )*+
+      )
+    | [^\s,]+""",
+    re.VERBOSE | re.DOTALL | re.IGNORECASE,
+)
+"""A word, or an option. A value goes on after a comma, unless another option follows."""
+
+_STRAIGHT_QUOTES = str.maketrans("\u201c\u201d\u201e", '"""')
+
+
+class Given(NamedTuple):
+    """An option as a line has it. ``written`` is its value with any quotes, and empty for a mere word."""
+
+    name: str
+    written: str = ""
+
+    @property
+    def value(self) -> str:
+        """The value without quotes."""
+        if len(self.written) > 1 and self.written[0] == self.written[-1] and self.written[0] in "\"'":
+            return self.written[1:-1]
+        return self.written.removesuffix(",")
+
+
+@dataclass
+class Options:
+    """The options of a line.
+
+    Attributes:
+        values: the parsed ones, by their names.
+        mended: each as ``NAME=VALUE``, for an example. A wrong one is corrected or left out.
+        mistakes: the cause for each wrong one.
+    """
+
+    values: dict[str, Any] = field(default_factory=dict)
+    mended: dict[str, str] = field(default_factory=dict)
+    mistakes: list[str] = field(default_factory=list)
+
+    def after(self, start: str) -> str:
+        """Return a line with the mended options."""
+        return " ".join([start, *self.mended.values()])
+
+
+def split(value: str) -> tuple[list[str], list[Given]]:
+    """Return the words before the first option, and the options. A later word is an option without a value."""
+    words = []
+    options: list[Given] = []
+    text = value.translate(_STRAIGHT_QUOTES)
+    if text.startswith(("'", '"')):
+        text = bare(text)
+
+    for found in _WORD.finditer(text):
+        if found["comment"]:
+            break
+        if found["name"]:
+            options.append(Given(found["name"], found["value"]))
+        elif options or member_of(OF_PAIRS, found[0]):
+            options.append(Given(found[0]))
+        else:
+            words.append(found[0].strip("\"'"))
+    return words, options
+
+
+def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Options:
+    """Parse all options, also after a wrong one, so that an example can keep the others."""
+    options = Options()
+    for each in given[: len(known) + 1]:  # with more, one of these is wrong already
+        written = re.sub("(?i)^cka_", "", each.name)
+        name = member_of(known, written)
+        if name is None:
+            name = nearest(written, known)
+            options.mistakes.append(_unknown(each.name, name, known))
+            if not is_similar(written, name):
+                continue
+
+        if name in options.mended:
+            options.mistakes.append(f"Give {name} only once.")
+        else:
+            _add(options, name, each, known[name])
+    return options
+
+
+def _unknown(written: str, meant: str, known: Mapping[str, Option]) -> str:
+    if member_of(OF_PAIRS, written):
+        return f"This kind of line has no {shown(written)}: it takes {one_of(known)}."
+    return f"There is no option {shown(written)}. The nearest is {meant}. A value with blanks needs quotes."
+
+
+def _add(options: Options, name: str, given: Given, option: Option) -> None:
+    options.mended[name] = f"{name}={option.example}"
+    try:
+        options.values[name] = option.parse(_checked(name, given.value))
+    except Mistake as mistake:
+        options.mistakes.append(str(mistake))
+    except HsmError as error:
+        options.mistakes.append(error.message)
+    else:
+        if not may_be_secret(given.written):
+            options.mended[name] = f"{name}={given.written}".replace("\\", "\\\\")
+
+
+def _checked(name: str, value: str) -> str:
+    if not value:
+        raise Mistake(f"Give {name} with a value.")
+    outside_uris = re.sub(r"://[^\s,]*", "", value) if name == "names" else value
+    if "=" in outside_uris and name != "subject":
+        raise Mistake(f"The value of {name} has a `=`. Check the name of the next option, and put a blank before it.")
+    return value

@@ -1,0 +1,143 @@
+"""Issue the certificates of key pairs: with the test CA, with another pair, or with their own key."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, cast
+from weakref import WeakKeyDictionary
+
+from bridge.ca.certificate_options import CertificateOptions
+from bridge.engine import KeyType
+from bridge.engine.keys.attribute_rules import PRIVATE
+from bridge.engine.keys.material import PrivateKey, load
+from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
+from bridge.engine.model.objects import HsmObject
+from bridge.importing.certificates import Certificate
+from bridge.properties.key_lines import certificate_line
+from bridge.properties.lines import Line
+from bridge.properties.settings import Properties
+from bridge.spellings import nearest
+from bridge.twin.keys import PlannedKey
+
+if TYPE_CHECKING:
+    from bridge.ca.key_certificates import KeyAuthority
+
+# All clusters of one file share a CA, so that one trust store fits them all.
+_authorities: WeakKeyDictionary[Properties, KeyAuthority] = WeakKeyDictionary()
+
+
+def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line]) -> None:
+    """Check that each certificate can be issued. ``lines`` has the one that asks for it, by the label of its key.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` with a line whose dates or issuer do not fit.
+    """
+    private = _private_by_label(keys)
+    for label, line in lines.items():
+        options = private[label].certificate
+        if options is None:
+            continue
+        if options.not_before and options.not_after and options.not_after < options.not_before:
+            raise line.error("The certificate would end before it begins. Correct not-before or not-after.")
+        if options.issuer not in ("", label):
+            _require_issuer(options.issuer, private, line)
+
+    for label, line in lines.items():
+        if label in _issuers_above(private[label], private):
+            raise line.error("Its issuers lead back to it. Let one of them name no issuer, or its own label.")
+
+
+def _require_issuer(label: str, private: Mapping[str, PlannedKey], line: Line) -> None:
+    if label not in private:
+        raise line.error(
+            f"The issuer is the label of a pair, or this pair's own; the nearest is {nearest(label, private)!r}."
+        )
+
+    issuer = private[label]
+    if issuer.certificate is not None and not issuer.certificate.is_ca:
+        raise line.error(f"The issuer {label!r} is no CA. Add purpose=ca to its line.")
+    if issuer.certificate is None and not _has_ca_certificate(issuer):
+        cause = f"The issuer {label!r} has no certificate of a CA. Add a line that gives it one."
+        raise line.error(cause, f"{certificate_line(label)} purpose=ca")
+
+
+def _has_ca_certificate(planned: PlannedKey) -> bool:
+    from bridge.ca.key_certificates import Signer  # X.509 is slow to load
+
+    try:
+        Signer.of(cast(PrivateKey, planned.value), planned.chain[0].der)
+    except (IndexError, ValueError):
+        return False
+    return True
+
+
+def _private_by_label(keys: Sequence[PlannedKey]) -> dict[str, PlannedKey]:
+    return {each.key.label: each for each in keys if each.key.object_class is PRIVATE and each.key.label}
+
+
+def _issuers_above(planned: PlannedKey, private: Mapping[str, PlannedKey]) -> set[str]:
+    """Return the labels of the other pairs that a new certificate depends on; in a circle, its own too."""
+    labels = set[str]()
+    while planned.certificate and (label := planned.certificate.issuer) not in ("", planned.key.label):
+        if label in labels:
+            break
+        labels.add(label)
+        planned = private[label]
+    return labels
+
+
+def authority_of(properties: Properties, keys: Sequence[PlannedKey]) -> KeyAuthority:
+    """Return the test CA of a file. It has an RSA key if all pairs that it certifies in the first cluster have one."""
+    from bridge.ca.key_certificates import KeyAuthority  # X.509 is slow to load
+
+    if properties not in _authorities:
+        types = {each.key.key_type for each in keys if each.certificate is not None and not each.certificate.issuer}
+        requests = [each.certificate for each in properties.keys.values()]
+        requests += [each.certificate for each in properties.certificates.values()]
+        _authorities.setdefault(properties, KeyAuthority(requests, is_rsa=types == {KeyType.RSA}))
+    return _authorities[properties]
+
+
+def with_issued_certificates(
+    planned: Sequence[PlannedKey], objects: Sequence[HsmObject], properties: Properties
+) -> list[PlannedKey]:
+    """Return the planned keys with their new chains. ``objects`` has the same keys with their values.
+
+    Raises:
+        HsmError: as :func:`require_full_ml_dsa`.
+    """
+    keys = [replace(each, key=key) for each, key in zip(planned, objects, strict=True)]
+    private = _private_by_label(keys)
+    wanted = [place for place, each in enumerate(keys) if each.certificate is not None]
+
+    # An issuer needs its own chain first.
+    for place in sorted(wanted, key=lambda place: len(_issuers_above(keys[place], private))):
+        each = keys[place]
+        keys[place] = replace(each, chain=_chain(each, private, authority_of(properties, planned)))
+        private[each.key.label] = keys[place]
+    return keys
+
+
+def _chain(planned: PlannedKey, private: Mapping[str, PlannedKey], authority: KeyAuthority) -> tuple[Certificate, ...]:
+    from bridge.ca.key_certificates import Signer  # X.509 is slow to load
+
+    options = cast(CertificateOptions, planned.certificate)
+    signer: Signer | None = None
+    above: Sequence[Certificate] = ()
+    if not options.issuer:
+        signer = authority.signer
+        above = [Certificate(authority.certificate)]
+    elif options.issuer != planned.key.label:
+        issuer = private[options.issuer]
+        signer = Signer.of(_private_key(issuer.key), issuer.chain[0].der)
+        above = issuer.chain
+
+    own = authority.certify(planned.key.label, _private_key(planned.key), options, signer)
+    return (Certificate(own), *above)
+
+
+def _private_key(key: HsmObject) -> PrivateKey:
+    if key.key_type is KeyType.ML_DSA:
+        require_full_ml_dsa("A certificate of an ML-DSA key")
+    return cast(PrivateKey, load(PRIVATE, key.material))
