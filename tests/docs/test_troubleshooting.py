@@ -15,6 +15,7 @@ OF_OTHER_PROGRAMS = {
     "Cannot find environment variable",
     "Certificate chain not found for",
     "CLOUDHSM not found",
+    "Could not initialize class com.cavium.…",
     "FindException: Module … not found",
     "JCE cannot authenticate the provider CloudHSM",
     "no such provider: CloudHSM",

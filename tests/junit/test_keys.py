@@ -12,7 +12,6 @@ from bridge.properties.reading import read_properties
 from bridge.twin.chosen_paths import ChosenPaths
 from support.docs.pages import block
 from support.needs import needs
-from support.short_lived import compile_java
 
 pytestmark = [needs("mvn"), pytest.mark.parametrize("junit", ["newest"], indirect=True)]
 
@@ -116,16 +115,3 @@ def test_a_file_in_a_jar_and_a_temporary_folder_with_an_odd_name(junit, tmp_path
     )
 
     assert traces_of(run) == ["", ""], run.end
-
-
-def test_the_provider_of_sdk_3_stops_the_run_unless_it_is_declared_unused(junit, tmp_path):
-    source = tmp_path / "CaviumProvider.java"
-    source.write_text("package com.cavium.provider; public class CaviumProvider {}")
-    with_sdk3 = replace(junit, jars=[*junit.jars, compile_java([source], tmp_path / "sdk3")])
-
-    stopped = with_sdk3.run("WithFile$WithoutHsm", file="")
-    allowed = with_sdk3.run("WithFile$WithoutHsm", file="", options=["-Dhsmbridge.sdk3.unused=true"])
-
-    assert stopped.count() == 0
-    assert "sdk3 has CaviumProvider, the provider of client SDK 3" in stopped.end
-    assert list(allowed.traces.values()) == [[""]]

@@ -1,0 +1,10 @@
+package com.cavium.key;
+
+import standin.Cluster;
+
+public class CaviumKey {
+
+  public CaviumKey() {
+    Cluster.dial();
+  }
+}

@@ -1,0 +1,3 @@
+package com.cavium.key;
+
+public interface Handle {}
