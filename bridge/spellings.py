@@ -30,8 +30,8 @@ def nearest(text: str, names: Iterable[_Name]) -> _Name:
     return max(names, key=lambda name: (plain(name).endswith(given), SequenceMatcher(None, given, plain(name)).ratio()))
 
 
-def is_similar(text: str, name: str) -> bool:
-    """Return whether a text differs from a name by no more than a slip."""
-    from difflib import SequenceMatcher  # only a mistake needs it
+def similar(text: str, names: Iterable[str]) -> str | None:
+    """Return the name that differs from a text by no more than a slip; None if there is none."""
+    from difflib import get_close_matches  # only a mistake needs it
 
-    return SequenceMatcher(None, plain(text[:_MAX_COMPARED]), plain(name)).ratio() >= _MIN_SIMILARITY
+    return next(iter(get_close_matches(text[:_MAX_COMPARED].lower(), list(names), cutoff=_MIN_SIMILARITY)), None)

@@ -11,7 +11,7 @@ from bridge.engine import HsmError
 from bridge.properties.lines import Mistake, bare, may_be_secret, shown
 from bridge.properties.option_values import OF_PAIRS, Option
 from bridge.quoting import one_of
-from bridge.spellings import is_similar, member_of, nearest
+from bridge.spellings import member_of, similar
 
 _OPTION = rf"(?:cka_)?(?:{'|'.join(OF_PAIRS).replace('-', '[-_]?')})\s*="
 _AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | [\s,]++\# )"
@@ -99,11 +99,11 @@ def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Option
         written = re.sub("(?i)^cka_", "", each.name)
         name = member_of(known, written)
         if name is None:
-            name = nearest(written, known)
-            options.mistakes.append(_unknown(each.name, name, known))
-            if not is_similar(written, name):
-                continue
+            name = similar(written, known)
+            options.mistakes.append(_unknown(each, name, known))
 
+        if name is None:
+            continue
         if name in options.mended:
             options.mistakes.append(f"Give {name} only once.")
         else:
@@ -111,10 +111,13 @@ def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Option
     return options
 
 
-def _unknown(written: str, meant: str, known: Mapping[str, Option]) -> str:
-    if member_of(OF_PAIRS, written):
-        return f"This kind of line has no {shown(written)}: it takes {one_of(known)}."
-    return f"There is no option {shown(written)}. The nearest is {meant}. A value with blanks needs quotes."
+def _unknown(given: Given, meant: str | None, known: Mapping[str, Option]) -> str:
+    cause = f"This kind of line has no {shown(given.name)}."
+    if meant:
+        return f"{cause} The nearest is {meant}."
+    if not given.written:
+        return f"{cause} An option has the form NAME=VALUE, and a value with blanks needs quotes."
+    return f"{cause} It takes {one_of(known)}."
 
 
 def _add(options: Options, name: str, given: Given, option: Option) -> None:

@@ -226,6 +226,7 @@ def test_an_unknown_key_names_the_nearest(save, key, nearest):
         ("key.a = p256 subject=Shop", "KEYWORD=VALUE"),
         ("key.a = p256 subject=C=Österreich", "only letters, digits"),
         pytest.param("key.a = p256 subject=CN=a" + ', O="b' * 2000, "at most 10,000 characters", id="long subject"),
+        ("key.a = p256 ca=true", "subject, names, purpose, issuer"),
         ("key.a = p256 purpose=tls", "serverAuth, clientAuth"),
         ("key.a = p256 purpose=timeStamping,ca", "no other purpose"),
         ("key.a = p256 not-after=31.12.2030", "2030-12-31"),
