@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from bridge.jars import is_in_jar, read_from_jar
 from bridge.system.files import read_up_to
 from bridge.system.shells import POSIX, Shell
 
@@ -50,16 +51,19 @@ _PIPE_SECONDS = 5.0
 
 
 def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
-    """Return the whole content of a file, device or pipe.
+    """Return the whole content of a file, device or pipe, or of a file in a jar (:mod:`bridge.jars`).
 
     Raises:
         OSError: if it cannot be read, or has more than ``largest`` bytes. ``strerror`` is the reason for the user.
     """
     too_large = OSError(errno.EFBIG, f"it is larger than {largest // _MIB} MiB, the limit for this kind of file")
     try:
-        if path.stat().st_size > largest:
+        if is_in_jar(path):
+            data = read_from_jar(path, largest + 1)
+        elif path.stat().st_size > largest:
             raise too_large
-        data = read_up_to(path, largest + 1, _PIPE_SECONDS)
+        else:
+            data = read_up_to(path, largest + 1, _PIPE_SECONDS)
     except ValueError:
         raise OSError(errno.EINVAL, "no file has such a name") from None
 

@@ -1,4 +1,4 @@
-"""Find ``hsmbridge.properties``, and the keystores and twins that its lines name."""
+"""Find ``hsmbridge.properties``, and the keystores and twins that its lines name, in a folder or a jar."""
 
 from __future__ import annotations
 
@@ -8,9 +8,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.jars import exists, is_file, is_in_jar
 from bridge.properties.lines import Line, Mistake, up_to_value
 from bridge.quoting import message_line
 from bridge.text import absolute_path, file_bytes
+
+_NOT_SEARCHED = "The rest of the class path is not searched. Move it, or write its path from the working directory."
 
 
 class NamedPath(NamedTuple):
@@ -36,13 +39,19 @@ def content_of(file: Path) -> bytes:
 def find_import(line: Line, name: str) -> Path:
     """Return the file of a line ``import.FILE``.
 
+    The one beside the line's file comes first, unless that is in a jar: there, version 0.7.0 found only the other one.
+
     Raises:
         Mistake: if there is none.
     """
     name = re.sub("^classpath:/?", "", name)
-    path = _first_existing(line.file.parent / name, absolute_path(name))
-    if not os.path.isfile(path):
-        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}. Jars are not searched.")
+    places = [line.file.parent / name, absolute_path(name)]
+    if is_in_jar(line.file):
+        places.reverse()
+
+    path = _first_existing(*places)
+    if not is_file(path):
+        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}. {_NOT_SEARCHED}")
     return path
 
 
@@ -60,12 +69,12 @@ def require_twin(twin: NamedPath) -> Path:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if it does not exist.
     """
-    if not os.path.exists(twin.path):
+    if not exists(twin.path):
         name = up_to_value(str(twin.path).removeprefix(f"{Path.cwd()}{os.sep}"))
-        cause = f"{name} cannot be read: it is neither in {Path.cwd()}, nor beside this file."
+        cause = f"{name} cannot be read: it is neither in {Path.cwd()}, nor beside this file. {_NOT_SEARCHED}"
         raise twin.line.error(cause, "twin = production")
     return twin.path
 
 
 def _first_existing(*paths: Path) -> Path:
-    return next(filter(os.path.exists, paths), paths[0])
+    return next(filter(exists, paths), paths[0])

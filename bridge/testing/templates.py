@@ -16,6 +16,7 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import PasswordHash, hash_password
 from bridge.engine.model.users import Actor, User, new_user
 from bridge.engine.state.membership import Membership
+from bridge.jars import is_file, is_folder
 from bridge.properties.reading import read_properties
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.image import HomeImage
@@ -161,7 +162,7 @@ def _key_of(shape: Shape) -> Hashable:
     twin = _twin_paths(shape) or [each.path for each in properties.twin]
     try:
         files = _files_in(twin) + [each.path for each in properties.imports.values()]
-        if not all(file.is_file() for file in files):
+        if not all(map(is_file, files)):
             return None
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
     except (OSError, ValueError):
@@ -172,7 +173,7 @@ def _key_of(shape: Shape) -> Hashable:
 def _files_in(paths: list[Path]) -> list[Path]:
     files: list[Path] = []
     for path in paths:
-        if path.is_dir():
+        if is_folder(path):
             files += files_in(path)
         else:
             files.append(path)
