@@ -5,11 +5,8 @@ import io.hsmbridge.locate.Rules;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Spellings;
 import io.hsmbridge.text.Text;
-import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.StringReader;
-import java.net.URISyntaxException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +24,9 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class PropertiesFile {
 
   public static final String NAME = "hsmbridge.properties";
+
+  private static final String NOTHING_BESIDE =
+      " Files beside this one are found only in a folder or a plain jar.";
 
   /** A class loader that cannot see the file gets it from one that can. */
   private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
@@ -58,21 +58,25 @@ public final class PropertiesFile {
     return FOUND.get() != null;
   }
 
-  /** Returns the name for messages, with the jar if {@code hsmbridge temporary} reads a copy. */
-  static String place() {
-    return COPY.get() == null ? NAME : NAME + " (" + FOUND.get() + ")";
+  /** Puts the file's URL in the place of its private copy, in an error of the reader. */
+  static String withoutCopy(String error) {
+    Path copy = COPY.get();
+    if (copy == null || !error.contains(copy.toString())) {
+      return error;
+    }
+    return error.replace(copy.toString(), FOUND.get().toString()) + NOTHING_BESIDE;
   }
 
   /**
-   * Returns the path for {@code hsmbridge temporary}. If the file is in a jar, it is the path of a
-   * private copy.
+   * Returns the path for {@code hsmbridge temporary}. If the file has none, as in a jar inside a
+   * jar, it is the path of a private copy.
    */
   static synchronized Path path() throws IOException {
-    Optional<Path> own = pathOf(FOUND.get());
+    Optional<Path> own = Resources.pathOf(FOUND.get());
     if (own.isEmpty() && COPY.get() == null) {
       Path folder = Files.createTempDirectory(temporaryFolder(), "hsmbridge");
       folder.toFile().deleteOnExit();
-      Path copy = Files.write(folder.resolve(NAME), content());
+      Path copy = Files.write(folder.resolve(NAME), Resources.content(FOUND.get()));
       copy.toFile().deleteOnExit();
       COPY.set(copy.toAbsolutePath());
     }
@@ -91,21 +95,7 @@ public final class PropertiesFile {
     if (Files.exists(path) || loader == null) {
       return path;
     }
-    return Optional.ofNullable(loader.getResource(name))
-        .flatMap(PropertiesFile::pathOf)
-        .orElse(path);
-  }
-
-  private static Optional<Path> pathOf(URL resource) {
-    if (!resource.getProtocol().equals("file")) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(Path.of(resource.toURI()));
-    } catch (URISyntaxException | IllegalArgumentException e) {
-      // Some class loaders do not escape blanks.
-      return Optional.of(new File(resource.getPath())).filter(File::exists).map(File::toPath);
-    }
+    return Resources.find(loader, name).orElse(path);
   }
 
   /** Returns whether a line may have a key, such as {@code mode}. */
@@ -125,7 +115,7 @@ public final class PropertiesFile {
   private static Set<String> keys() {
     try {
       if (keys == null) {
-        keys = keysIn(content());
+        keys = keysIn(Resources.content(FOUND.get()));
       }
       return keys;
     } catch (IOException e) {
@@ -152,12 +142,6 @@ public final class PropertiesFile {
       return Text.decode(content);
     } catch (IOException e) {
       return new String(content, StandardCharsets.ISO_8859_1);
-    }
-  }
-
-  private static byte[] content() throws IOException {
-    try (InputStream stream = FOUND.get().openStream()) {
-      return Text.read(stream);
     }
   }
 }

@@ -58,7 +58,10 @@ public record TestProperties(
   /** Returns the error of a file whose HSM cannot be had. */
   static IllegalStateException failure(String cause) {
     return new IllegalStateException(
-        "Cannot create the HSM of " + PropertiesFile.place() + ": " + cause);
+        "Cannot create the HSM of "
+            + PropertiesFile.NAME
+            + ": "
+            + PropertiesFile.withoutCopy(cause));
   }
 
   private static TestProperties of(Path file, Map<String, String> answer) {

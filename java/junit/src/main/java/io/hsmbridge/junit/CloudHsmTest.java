@@ -98,7 +98,7 @@ public @interface CloudHsmTest {
    *
    * <p>Within one process, twins from the same files have the same key material.
    *
-   * @return files or folders, in the working directory or else among the test resources
+   * @return files or folders, in the working directory or else on the class path, also in a jar
    */
   String[] twin() default {};
 

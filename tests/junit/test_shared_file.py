@@ -1,0 +1,81 @@
+"""A file in another module's jar, and tests that lack it. See ``cases/Shared.java``."""
+
+import zipfile
+from dataclasses import replace
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, pkcs12
+
+from support.machine import TWIN
+from support.needs import needs
+
+pytestmark = [needs("mvn"), pytest.mark.parametrize("junit", ["newest"], indirect=True)]
+
+LOGIN = "user.app = test-password\nenvironment-login = app\n"
+TWIN_FILE = "für tests/a+b 100%.json"
+
+
+@pytest.fixture(scope="module")
+def keystore():
+    key = ec.generate_private_key(ec.SECP256R1())
+    return pkcs12.serialize_key_and_certificates(b"partner", key, None, None, BestAvailableEncryption(b"changeit"))
+
+
+def with_jar(junit, jar, entries):
+    jar.parent.mkdir(exist_ok=True)
+    with zipfile.ZipFile(jar, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, content in entries.items():
+            archive.writestr(name, content)
+    return replace(junit, jars=[*junit.jars, jar])
+
+
+def test_the_keystore_and_the_twin_come_from_a_jar_in_a_folder_with_an_odd_name(junit, keystore, tmp_path):
+    file = f"{LOGIN}import.classpath:hsm/keys.p12 = changeit\ntwin = {TWIN_FILE}"
+    entries = {"hsmbridge.properties": file, "hsm/keys.p12": keystore, TWIN_FILE: TWIN}
+
+    run = with_jar(junit, tmp_path / "Grüße #1 +100%20 it's!" / "support.jar", entries).run("Shared$WithTheFile")
+
+    assert list(run.traces.values()) == [[""], [""]], run.end
+
+
+def test_an_annotation_names_a_twin_in_a_jar(junit, tmp_path):
+    run = with_jar(junit, tmp_path / "support.jar", {TWIN_FILE: TWIN}).run("Shared$NamingAFile")
+
+    assert list(run.traces.values()) == [[""]]
+
+
+def test_an_error_names_the_jar(junit, keystore, tmp_path):
+    jar = tmp_path / "support.jar"
+
+    run = with_jar(junit, jar, {"hsmbridge.properties": "import.keys.p12 = mistyped", "keys.p12": keystore}).run(
+        "Shared$WithTheFile"
+    )
+
+    assert f"{jar}!/hsmbridge.properties, line 1: Wrong password for {jar}!/keys.p12" in run.end
+
+
+def test_a_module_with_its_own_file_is_told_that_other_jars_are_not_searched(junit, keystore, tmp_path):
+    with_support = with_jar(junit, tmp_path / "support.jar", {"keys.p12": keystore})
+
+    run = with_support.run("Shared$WithTheFile", file="import.classpath:keys.p12 = changeit")
+
+    assert "The rest of the class path is not searched." in run.end
+
+
+def test_a_file_in_a_nested_jar_imports_from_the_working_directory(junit, keystore):
+    (junit.project / "packed.properties").write_text(f"{LOGIN}import.outside.p12 = changeit")
+    (junit.project / "outside.p12").write_bytes(keystore)
+
+    run = junit.run("Shared$InANestedJar")
+
+    assert list(run.traces.values()) == [[""]]
+
+
+def test_an_error_in_a_nested_jar_names_its_url_and_the_limit(junit):
+    (junit.project / "packed.properties").write_text("import.inside.p12 = changeit")
+
+    ((trace,),) = junit.run("Shared$InANestedJar").traces.values()
+
+    assert "jar:file:/app.jar!/lib/support.jar!/hsmbridge.properties, line 1: " in trace
+    assert "only in a folder or a plain jar" in trace
