@@ -38,12 +38,14 @@ def test_every_folder_is_listed():
         "examples/gradle/build.gradle",
         "examples/maven/pom.xml",
         "examples/micronaut/pom.xml",
+        "examples/modules/test-support/pom.xml",
         "examples/quarkus/pom.xml",
         "examples/spring-boot/pom.xml",
         "examples/spring-https/pom.xml",
         "examples/sunpkcs11/pom.xml",
         "examples/testcontainers-spring/pom.xml",
         "examples/testcontainers/pom.xml",
+        "tests/examples/suites/build.gradle.kts",
     ],
 )
 def test_the_file_names_this_version(file):

@@ -9,6 +9,9 @@
  * keys or files. The application's provider stays registered and logged in. If a later test runs
  * the start-up code again, its provider replaces the old one, and its login succeeds.
  *
+ * <p>The first such file on the class path counts. It may be in another module's jar, with the
+ * keystores and twins that it names; see docs/testing/builds.md#share-one-file.
+ *
  * <p>At a path that the file chooses, hsmbridge never overwrites what it has not written. A second
  * fork waits three seconds for such a path, and then fails. The system properties work with any
  * number of forks.

@@ -1,0 +1,33 @@
+plugins {
+  java
+  `java-test-fixtures`
+}
+
+repositories {
+  mavenLocal { content { includeModule("com.amazonaws", "cloudhsm") } }
+  maven("../../dist/maven")
+  mavenCentral()
+}
+
+dependencies {
+  implementation("com.amazonaws:cloudhsm:5.18.0-stand-in")
+  testFixturesApi("io.hsmbridge:hsmbridge-junit:0.7.0")
+}
+
+testing.suites {
+  register<JvmTestSuite>("integrationTest") {
+    dependencies {
+      implementation(project())
+      implementation(testFixtures(project()))
+    }
+  }
+
+  withType<JvmTestSuite>().configureEach {
+    useJUnitJupiter()
+    configurations.named(sources.runtimeClasspathConfigurationName) {
+      exclude(group = "com.amazonaws", module = "cloudhsm")
+    }
+  }
+}
+
+tasks.withType<Test>().configureEach { maxParallelForks = 2 }
