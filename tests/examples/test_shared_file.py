@@ -118,3 +118,14 @@ def test_gradles_suites_projects_and_forks_share_the_test_fixtures(tmp_path_fact
     assert outcomes_of(project) == {f"{name}.findsTheKeys()": "passed" for name in names}
     assert not project.has_reached_aws()
     assert output.count("hsmbridge: ") == len(names), "each class has a JVM, and each JVM prints its report"
+
+
+def test_a_gradle_suite_that_lacks_the_file_is_told_to_share_it(tmp_path_factory):
+    project = gradle_project("src/test/resources", tmp_path_factory)
+
+    output_of(project.gradle("test", "integrationTest", "--continue"), exit_code=1)
+
+    cases = {case.name: case for case in project.cases()}
+    assert cases["KeysTest.findsTheKeys()"].outcome == "passed"
+    assert "hsmbridge.properties is not on the class path" in cases["KeysIT.findsTheKeys()"].message
+    assert "docs/testing/builds.md#share-one-file" in cases["KeysIT.findsTheKeys()"].message

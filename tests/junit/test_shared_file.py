@@ -1,12 +1,20 @@
 """A file in another module's jar, and tests that lack it. See ``cases/Shared.java``."""
 
+import socket
 import zipfile
+from contextlib import closing
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, pkcs12
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, pkcs12
 
+from bridge.ca.certificates import Issuer
+from bridge.server.daemon import Service
+from bridge.server.threaded_daemon import ThreadedDaemon
+from bridge.twin.creation import create
+from bridge.twin.plan import plan_of
 from support.machine import TWIN
 from support.needs import needs
 
@@ -14,6 +22,7 @@ pytestmark = [needs("mvn"), pytest.mark.parametrize("junit", ["newest"], indirec
 
 LOGIN = "user.app = test-password\nenvironment-login = app\n"
 TWIN_FILE = "für tests/a+b 100%.json"
+IS_MISSING = "hsmbridge.properties is not on the class path"
 
 
 @pytest.fixture(scope="module")
@@ -79,3 +88,45 @@ def test_an_error_in_a_nested_jar_names_its_url_and_the_limit(junit):
 
     assert "jar:file:/app.jar!/lib/support.jar!/hsmbridge.properties, line 1: " in trace
     assert "only in a folder or a plain jar" in trace
+
+
+@pytest.fixture(scope="module")
+def without_file(junit):
+    authority = Issuer.new(datetime.now(UTC), "Production").certificate
+    (junit.project / "production.crt").write_bytes(authority.public_bytes(Encoding.PEM))
+
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))  # it does not listen, so it refuses connections
+        return junit.run("Shared$Lacking", "Shared$OnItsOwnHsm", options=[f"-Dunused.port={unused.getsockname()[1]}"])
+
+
+@pytest.mark.parametrize(
+    "test",
+    ["createsAProvider", "lacksProductionsCa", "reachesNoServer", "asksForItsHsm", "logsIn", "logsInWithoutVariables"],
+)
+def test_a_suite_that_lacks_the_file_is_told_how_to_share_or_create_it(without_file, test):
+    (trace,) = without_file.traces[f"Shared$Lacking.{test}"]
+    message = trace.partition("\n\tat ")[0]
+
+    assert IS_MISSING in message
+    assert "docs/testing/builds.md#share-one-file" in message
+    assert "src/test/resources" in message
+
+
+def test_a_suite_that_reaches_the_developers_own_hsm_is_told_so_too(junit, tmp_path):
+    home = tmp_path / "home"
+    create(home, plan_of(), admin_password=b"admin-password", user="alice", password=b"her-password")
+
+    with closing(ThreadedDaemon(home, Service())):
+        run = junit.run("Shared$OnTheDevelopersHsm", variables={"HSMBRIDGE_HOME": str(home)})
+
+    ((trace,),) = run.traces.values()
+    assert "Log in first" in trace
+    assert IS_MISSING in trace
+
+
+def test_a_temporary_hsm_does_not_miss_the_file(without_file):
+    (trace,) = without_file.traces["Shared$OnItsOwnHsm.logsIn"]
+
+    assert "Incorrect credentials" in trace
+    assert IS_MISSING not in trace

@@ -2,6 +2,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.junit.CloudHsmTest;
+import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.io.IOException;
 import java.net.MalformedURLException;
@@ -69,5 +70,62 @@ final class Shared {
       Thread.currentThread().setContextClassLoader(new Packed().loader());
       assertLabels(new CloudHsmProvider(), "partner", "partner:Public");
     }
+  }
+
+  static class Lacking {
+    @Test
+    void createsAProvider() throws Exception {
+      new CloudHsmProvider();
+    }
+
+    @Test
+    void lacksProductionsCa() throws Exception {
+      Program.connect("127.0.0.1", Integer.getInteger("unused.port"), Path.of("missing.crt").toAbsolutePath());
+    }
+
+    @Test
+    void reachesNoServer() throws Exception {
+      Program.connect("127.0.0.1", Integer.getInteger("unused.port"), Path.of("production.crt").toAbsolutePath());
+    }
+
+    @Test
+    void asksForItsHsm() {
+      TestHsm.current();
+    }
+
+    @Test
+    @CloudHsmTest
+    void logsIn(TestHsm hsm) throws Exception {
+      Program.login(hsm.provider(), Program.PIN);
+    }
+
+    @Test
+    @CloudHsmTest
+    void logsInWithoutVariables() throws Exception {
+      logInWithoutVariables();
+    }
+  }
+
+  static class OnItsOwnHsm {
+    @Test
+    void logsIn() throws Exception {
+      TemporaryHsm hsm = new TemporaryHsm();
+      try (hsm) {
+        logInWithoutVariables();
+      }
+    }
+  }
+
+  static class OnTheDevelopersHsm {
+    @Test
+    void expectsALogin() throws Exception {
+      Program.generate("AES", new CloudHsmProvider());
+    }
+  }
+
+  private static void logInWithoutVariables() throws Exception {
+    System.clearProperty("HSM_USER");
+    System.clearProperty("HSM_PASSWORD");
+    Program.login(new CloudHsmProvider(), Program.PIN);
   }
 }

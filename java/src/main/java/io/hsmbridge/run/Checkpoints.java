@@ -15,8 +15,8 @@ public final class Checkpoints {
 
   private static final String UNDOES_REGISTRATION =
       "hsmbridge: WARNING: A static initializer has registered the provider CloudHSM, and"
-          + " @CloudHsmTest undoes that for later classes. To keep it as in production, create"
-          + " src/test/resources/hsmbridge.properties.";
+          + " @CloudHsmTest undoes that for later classes. To keep it as in production, use a file. "
+          + PropertiesFile.MISSING;
 
   private final LocalHsm hsm;
   private final Deque<Checkpoint> saved = new ArrayDeque<>();

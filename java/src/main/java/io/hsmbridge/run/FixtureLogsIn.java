@@ -9,8 +9,8 @@ final class FixtureLogsIn extends TestEnvironment {
 
   private static final String HAS_LOGGED_IN =
       " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself,"
-          + " create src/test/resources/hsmbridge.properties: hsmbridge then does neither. See"
-          + " docs/testing/junit.md.";
+          + " use a file: hsmbridge then does neither. "
+          + PropertiesFile.MISSING;
 
   @Override
   boolean hasTestHsm() {
@@ -43,6 +43,12 @@ final class FixtureLogsIn extends TestEnvironment {
 
   @Override
   String adviceOnLogin(Problem problem) {
-    return problem == Problem.LOGIN_BESIDE_SYSTEM_LOGIN && isAnnotated() ? HAS_LOGGED_IN : "";
+    if (problem == Problem.LOGIN_BESIDE_SYSTEM_LOGIN) {
+      return isAnnotated() ? HAS_LOGGED_IN : "";
+    }
+
+    // Without the file, an annotation's HSM lacks the users, and so does the developer's own.
+    boolean lacksUser = isAnnotated() && problem == Problem.WRONG_PASSWORD;
+    return lacksUser || TestLocator.hasNamedNoHsm() ? " " + PropertiesFile.MISSING : "";
   }
 }

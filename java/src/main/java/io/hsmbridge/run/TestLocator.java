@@ -9,6 +9,7 @@ import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.locate.Server;
 import io.hsmbridge.locate.Variables;
+import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,8 +20,13 @@ import java.util.Optional;
 public final class TestLocator {
 
   private static final String NO_HSM =
-      "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be"
-          + " empty, or annotate the test with @CloudHsmTest; see docs/testing/junit.md.";
+      "This test has no HSM. "
+          + PropertiesFile.MISSING
+          + " Or annotate the test with @CloudHsmTest; see docs/testing/junit.md.";
+
+  private static final String USES_OWN_SERVERS =
+      "\nThis test has no HSM, so the provider has used the program's configuration. "
+          + PropertiesFile.MISSING;
 
   private TestLocator() {}
 
@@ -58,7 +64,26 @@ public final class TestLocator {
   static Locator.Result findOtherHsm(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     requireNoEarlyDialling(cluster);
-    return find(cluster, logging);
+    boolean hasServers = cluster != null && !cluster.servers().isEmpty();
+    if (!hasServers || !hasNamedNoHsm()) {
+      return find(cluster, logging);
+    }
+
+    try {
+      return find(cluster, logging);
+    } catch (IOException e) {
+      throw new IOException(Quoting.reason(e) + USES_OWN_SERVERS, e);
+    } catch (ProviderInitializationException e) {
+      throw new ProviderInitializationException(e.getMessage() + USES_OWN_SERVERS, e.getCause());
+    }
+  }
+
+  /**
+   * Returns whether tests without {@code hsmbridge.properties} have no annotation, fixture or
+   * system property in its place.
+   */
+  static boolean hasNamedNoHsm() {
+    return !TestEnvironment.isAnnotated() && OpenHsms.current().isEmpty() && !isBypassed();
   }
 
   private static Locator.Result find(ClusterConfig cluster, LogConfig logging)
@@ -72,7 +97,7 @@ public final class TestLocator {
       return Optional.empty();
     }
     if (!Variables.HOME.isProperty()) {
-      return Optional.of(NO_HSM);
+      return PropertiesFile.exists() ? Optional.empty() : Optional.of(NO_HSM);
     }
     return Optional.of(
         "%s names %s, which has no HSM. Correct that property, or remove it."
@@ -92,8 +117,8 @@ public final class TestLocator {
         && !OwnServers.in(cluster).equals(cluster.servers())) {
       throw new ProviderInitializationException(
           "This provider is created before @CloudHsmTest has started, and its server may be"
-              + " production's. Create src/test/resources/hsmbridge.properties, which gives"
-              + " it the test's HSM.",
+              + " production's. With a file, it gets the test's HSM. "
+              + PropertiesFile.MISSING,
           null);
     }
   }

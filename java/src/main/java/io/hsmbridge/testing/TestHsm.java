@@ -2,6 +2,7 @@ package io.hsmbridge.testing;
 
 import io.hsmbridge.fixture.Fixtures;
 import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.PropertiesFile;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.time.Duration;
@@ -21,8 +22,7 @@ public interface TestHsm {
    * @throws IllegalStateException if there is none, or it cannot be created
    */
   static TestHsm current() {
-    String none =
-        "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be empty.";
+    String none = "This test has no HSM. " + PropertiesFile.MISSING;
     LocalHsm hsm = Fixtures.ofNewProviders().orElseThrow(() -> new IllegalStateException(none));
     return hsm.facade(TemporaryHsm.class, () -> new TemporaryHsm(hsm));
   }
