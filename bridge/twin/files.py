@@ -8,6 +8,7 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.importing.recognition import is_key_file
+from bridge.jars import is_file, is_folder, paths_in
 from bridge.quoting import message_line
 from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 from bridge.twin.differences import Differences
@@ -37,7 +38,7 @@ _LEFT_OUT = "files and folders that are no outputs are left out"
 
 def files_in(folder: Path) -> list[Path]:
     """Return the files of a twin's folder: all but hidden ones."""
-    return sorted(filter(Path.is_file, folder.glob("[!.]*")))
+    return [path for path in paths_in(folder) if not path.name.startswith(".") and is_file(path)]
 
 
 def read_outputs(paths: Iterable[Path], differences: Differences) -> Outputs:
@@ -51,7 +52,7 @@ def read_outputs(paths: Iterable[Path], differences: Differences) -> Outputs:
     reader = _Reader(differences)
     for path in paths:
         try:
-            if path.is_dir():
+            if is_folder(path):
                 reader.read_folder(path)
             else:
                 reader.read_file(path, may_be_other=False)
@@ -69,14 +70,14 @@ class _Reader:
         self.outputs = self._collector.outputs
 
     def read_folder(self, folder: Path) -> None:
-        entries = sorted(entry for entry in folder.iterdir() if not entry.name.startswith("."))
+        entries = [entry for entry in paths_in(folder) if not entry.name.startswith(".")]
         if not entries:
             raise _unreadable(folder, f"it is empty; {_EXPECTED}")
 
         has_output = False
         for entry in entries:
             may_be_other = entry.suffix.lower() not in _OUTPUT_SUFFIXES
-            is_other = entry.is_dir() or _DOCUMENT.fullmatch(entry.name)
+            is_other = is_folder(entry) or _DOCUMENT.fullmatch(entry.name)
             if not is_other and self.read_file(entry, may_be_other=may_be_other):
                 has_output = True
             else:

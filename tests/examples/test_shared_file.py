@@ -41,7 +41,7 @@ FILE_WITH_TWIN = """
 user.app = test-password
 environment-login = app
 import.test-keys.p12 = changeit
-twin = production.json
+twin = production
 """
 
 
@@ -90,7 +90,7 @@ def gradle_project(resources: str, factory: pytest.TempPathFactory) -> Project:
 
     shutil.copytree(example / SHARED, project.folder / resources)
     project.write(f"{resources}/hsmbridge.properties", FILE_WITH_TWIN)
-    project.write(f"{resources}/production.json", TWIN)
+    project.write(f"{resources}/production/keys.json", TWIN)
     project.write("src/test/java/KeysTest.java", FINDS_KEYS % "KeysTest")
     project.write("src/integrationTest/java/KeysIT.java", FINDS_KEYS % "KeysIT")
     return project

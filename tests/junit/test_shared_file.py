@@ -54,6 +54,13 @@ def test_an_annotation_names_a_twin_in_a_jar(junit, tmp_path):
     assert list(run.traces.values()) == [[""]]
 
 
+@pytest.mark.parametrize("other", ["für tests/", "META-INF/MANIFEST.MF", "hsmbridge.properties"])
+def test_an_annotation_names_a_folder_that_its_jar_need_not_list(junit, other, tmp_path):
+    run = with_jar(junit, tmp_path / "support.jar", {other: "", TWIN_FILE: TWIN}).run("Shared$NamingAFolder")
+
+    assert list(run.traces.values()) == [[""]]
+
+
 def test_an_error_names_the_jar(junit, keystore, tmp_path):
     jar = tmp_path / "support.jar"
 

@@ -95,6 +95,21 @@ def test_the_file_of_a_twin_is_read_from_the_jar():
     assert labels_of(file) == {"data"}
 
 
+@pytest.mark.parametrize("folders", [{}, {"production/": "", "production/old/": ""}], ids=["unlisted", "listed"])
+def test_the_folder_of_a_twin_is_read_as_on_disk(folders):
+    left_out = {"production/.hidden.json": "{", "production/old/keys.json": "{", "production.json": "{"}
+    file = pack("twin = production", {**folders, **left_out, "production/keys.json": TWIN})
+
+    assert labels_of(file) == {"data"}
+
+
+def test_a_twin_changes_with_its_folder_in_the_jar():
+    for label in ("old", "rebuilt"):
+        file = pack("twin = production", {"production/keys.json": TWIN.replace("data", label)})
+
+        assert labels_of(file) == {label}
+
+
 def test_a_rebuilt_jar_gives_its_new_keys():
     assert labels_of(pack(IMPORT, {"keys.p12": keystore("old")})) == {"old"}
     assert labels_of(pack(IMPORT, {"keys.p12": keystore("rebuilt")})) == {"rebuilt"}

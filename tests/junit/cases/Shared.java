@@ -46,6 +46,9 @@ final class Shared {
     }
   }
 
+  @CloudHsmTest(twin = "für tests")
+  static class NamingAFolder extends NamingAFile {}
+
   /** Serves the file "packed.properties" as a framework serves one from a jar inside a jar. */
   private static final class Packed extends URLStreamHandler {
     @Override
