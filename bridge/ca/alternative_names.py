@@ -10,7 +10,9 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 _LOCAL = ("localhost", "127.0.0.1", "::1")
 _HOST = re.compile(r"(?=.{1,253}\Z)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-9_][A-Za-z0-9_-]{0,62})*")
-_URI = re.compile(r"(?i)(?:uri:|(?=urn:|[a-z][a-z0-9+.-]*://))([a-z][a-z0-9+.-]*:[!-~]+)", re.ASCII)
+_SCHEME = "[a-z][a-z0-9+.-]*"
+_OF_A_URI = r"(?:[\w.~:/?#\[\]@!$&'()*+;=-]|%[0-9a-f]{2})"  # RFC 3986, section 2
+_URI = re.compile(rf"(?i)(?:uri:|(?=urn:|mailto:|{_SCHEME}://))({_SCHEME}:{_OF_A_URI}+)", re.ASCII)
 _EMAIL = re.compile(r"(?i)(?:email:)?([\w.!#$%&'*+/?^`{|}~-]+@(?:[\w-]+\.)*[\w-]+)", re.ASCII)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import warnings
+from contextlib import suppress
 
 from cryptography import x509
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -41,20 +42,23 @@ _ALL_KEYWORDS = {
     "ORGANIZATIONIDENTIFIER": NameOID.ORGANIZATION_IDENTIFIER,
 }
 
-_NEXT = rf"[,;](?=\s*+[\w.]++\s*=)|\ \+\ (?=(?:{'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)=)|\Z"
-"""What ends an attribute. keytool puts `` + `` between those of one relative name; any other ``+`` is text."""
-
-_ATTRIBUTE = re.compile(
-    rf"""(?P<keyword>[^=]*+) =? (?: \s*+ "(?P<quoted>.*?)" \s*? | (?P<bare>(?>\\.|.)*?) ) (?P<end>{_NEXT})""",
-    re.VERBOSE | re.DOTALL,
-)
 _MAX_LENGTH = 10_000  # the time for a subject with open quotes grows with the square
+
+_COMMA = r"[,;](?=\s*+[\w.]++\s*=)"
+"""Only a comma before a keyword ends an attribute, so that ``O=Example, Inc.`` needs no quotes."""
+
+_PLUS = rf" \+ (?=(?:{'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)=)"
+"""keytool puts this between the attributes of one relative name."""
+
+_ATTRIBUTE = r"""(?s)(?P<keyword>[^=]*+)=?(?:\s*+"(?P<quoted>.*?)"\s*?|(?P<bare>(?>\\.|.)*?))"""
 _SPECIAL = re.compile(r'\\?([,+;<>"])')
 _ESCAPED = re.compile(r'\\([,+;<>"\\])')
 
 
-def parse_subject(text: str) -> x509.Name:
-    """Parse a subject such as ``CN=a, O="Example, Inc."``, ``CN=a, O=Example, Inc.`` or ``/O=Example/CN=a``.
+def parse_subject(text: str, *, is_pasted: bool) -> x509.Name:
+    """Parse a subject such as ``CN=a, O=Example, Inc.``, ``/O=Example/CN=a`` or ``CN=a + UID=b, O="Example, Inc."``.
+
+    Unless it ``is_pasted`` from keytool, the escapes of RFC 4514 come first, and a ``+`` is text.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if a certificate cannot have it.
@@ -62,44 +66,51 @@ def parse_subject(text: str) -> x509.Name:
     if len(text) > _MAX_LENGTH:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A subject has at most {_MAX_LENGTH:,} characters.")
 
-    try:
-        name = x509.Name(_relative_names(text))
-        # The library checks the characters of each attribute only when it signs.
-        x509.CertificateSigningRequestBuilder().subject_name(name).sign(new_key(), SHA256())
-        return name
-    except ValueError:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"A subject has the form KEYWORD=VALUE, with an OID or the keywords {one_of(_ALL_KEYWORDS)}. "
-            "DC and EMAILADDRESS are in ASCII. "
-            "C, DNQ and SERIALNUMBER have only letters, digits and simple punctuation.",
-        ) from None
+    if not is_pasted or text.startswith("/"):
+        with suppress(ValueError):
+            return _checked(_as_typed(text))
+    with suppress(ValueError):
+        return _checked(_as_printed(text, f"{_COMMA}|{_PLUS}" if is_pasted else _COMMA))
+
+    raise HsmError(
+        ReturnCode.ARGUMENTS_BAD,
+        f"A subject has the form KEYWORD=VALUE, with an OID or the keywords {one_of(_ALL_KEYWORDS)}. "
+        "DC and EMAILADDRESS are in ASCII. C, DNQ and SERIALNUMBER have only letters, digits and simple punctuation.",
+    )
 
 
-def _relative_names(text: str) -> list[x509.RelativeDistinguishedName]:
-    """Return them in the order of DER, which is OpenSSL's, and the reverse of keytool's."""
-    if text.startswith("/"):
-        parts = [part.partition("=") for part in text.strip("/").split("/")]
-        return [x509.RelativeDistinguishedName([_attribute(keyword, _bare(value))]) for keyword, _, value in parts]
+def _checked(name: x509.Name) -> x509.Name:
+    """Raise ValueError for a character that an attribute cannot have. The library checks that only when it signs."""
+    x509.CertificateSigningRequestBuilder().subject_name(name).sign(new_key(), SHA256())
+    return name
 
+
+def _as_typed(text: str) -> x509.Name:
+    if text.startswith("/"):  # as OpenSSL has it, in the other order
+        parts = text.strip("/").split("/")[::-1]
+    else:
+        parts = re.split(_COMMA, text)
+
+    attributes = []
+    for part in parts:
+        keyword, _, value = part.partition("=")
+        attributes.append(keyword.strip().upper() + "=" + _SPECIAL.sub(r"\\\1", value.strip().strip('"')))
+    return x509.Name.from_rfc4514_string(",".join(attributes), _ALL_KEYWORDS)
+
+
+def _as_printed(text: str, separator: str) -> x509.Name:
+    """Read the form of ``X500Principal.toString``, in which quotes protect a value."""
     names = []
     attributes = []
-    for found in _ATTRIBUTE.finditer(text):
-        value = _bare(found["bare"]) if found["quoted"] is None else _ESCAPED.sub(r"\1", found["quoted"])
-        attributes.append(_attribute(found["keyword"], value))
+    for found in re.finditer(rf"{_ATTRIBUTE}(?P<end>{separator}|\Z)", text):
+        value = found["bare"].strip() if found["quoted"] is None else found["quoted"]
+        attributes.append(_attribute(found["keyword"], _ESCAPED.sub(r"\1", value)))
         if "+" not in found["end"]:
             names.append(x509.RelativeDistinguishedName(attributes))
             attributes = []
         if not found["end"]:
             break
-    return names[::-1]
-
-
-def _bare(value: str) -> str:
-    """Resolve the escapes of RFC 4514 in a value, whose special characters may also stand without them."""
-    escaped = _SPECIAL.sub(r"\\\1", value.strip().strip('"'))
-    (attribute,) = x509.Name.from_rfc4514_string(f"O={escaped}")
-    return str(attribute.value)
+    return x509.Name(names[::-1])
 
 
 def _attribute(keyword: str, value: str) -> x509.NameAttribute[str]:

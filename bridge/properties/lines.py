@@ -38,8 +38,8 @@ _SHARE = re.compile(r"""(?<![^\s,."'])(\\\\?)\1(?=[\w?.-]++\1(?!\\))""")
 
 _QUOTED_OR_COMMENT = re.compile(r"""(?<![^\s,])("[^"]*+"|'[^']*+')(?![^\s,])|(?<!\S)#.*""", re.DOTALL)
 
-_BEFORE_SECRET = r"user\.|import\.|password"  # noqa: S105
-_MAYBE_SECRET = re.compile(rf"(?is)(=|:(?![/\\])|{_BEFORE_SECRET}).*")
+_MAYBE_SECRET = re.compile(r"(?is)(=|:(?![/\\])|user\.|import\.|password).*")
+_WITH_SECRET = re.compile(r"(?i)(user|import)\.[^\s=:,]{1,255}+[\s=:]|(key|store)[-_.]?password|://[^/@]*+@")
 _MAX_SHOWN = 200
 
 
@@ -48,6 +48,7 @@ class Mistake(Exception):
 
     def __init__(self, cause: str, example: str = "") -> None:
         super().__init__(cause)
+        self.message = cause
         self.example = example
 
 
@@ -185,7 +186,7 @@ def unquoted(value: str) -> str:
 
 def may_be_secret(value: str) -> bool:
     """Return whether a value may have a password: in a URI, or of a line that a backslash has joined to it."""
-    return re.search(rf"{_BEFORE_SECRET}|://[^/@]*+@", value, re.IGNORECASE) is not None
+    return _WITH_SECRET.search(value) is not None
 
 
 def up_to_value(text: str) -> str:

@@ -9,7 +9,7 @@ from datetime import UTC, date, datetime, time, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from bridge.ca.certificate_options import CA, PURPOSES, CertificateOptions
+from bridge.ca.certificate_options import PURPOSES, CertificateOptions
 from bridge.der import encode_identifier
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import RULES, Origin
@@ -28,12 +28,30 @@ if TYPE_CHECKING:
 _ALWAYS_TRUE = ("token", "private")
 _FIRST_YEAR = 1970
 
+_TYPED_SUBJECT = re.compile(r"""'[^']*'|"[^"]*"|(?!")(?:,\s*+|\S)*+""")
+"""The forms that version 0.7.0 took. They keep its meaning; any other is read as keytool prints it."""
+
 
 class Option(NamedTuple):
-    """An option. ``parse`` returns its value, or raises :class:`Mistake` or :class:`HsmError`."""
+    """An option.
+
+    Attributes:
+        parse: returns its value, or raises :class:`Mistake` or :class:`HsmError`.
+        example: it replaces a wrong value that is like none of the ``words``.
+        sees_quotes: whether ``parse`` gets the value with the quotes around it.
+    """
 
     parse: Callable[[str], object]
     example: str
+    words: Sequence[str] = ()
+    sees_quotes: bool = False
+
+
+def without_quotes(written: str) -> str:
+    """Return the value of an option."""
+    if len(written) > 1 and written[0] == written[-1] and written[0] in "\"'":
+        return written[1:-1]
+    return written.removesuffix(",")
 
 
 def user_name(text: str) -> str:
@@ -82,10 +100,10 @@ def _key_id(value: str) -> bytes:
     raise Mistake("An ID has pairs of hexadecimal digits.")
 
 
-def _subject(value: str) -> x509.Name:
+def _subject(written: str) -> x509.Name:
     from bridge.ca.subjects import parse_subject  # X.509 is slow to load
 
-    return parse_subject(value)
+    return parse_subject(without_quotes(written), is_pasted=not _TYPED_SUBJECT.fullmatch(written))
 
 
 def _names(value: str) -> Sequence[x509.GeneralName]:
@@ -128,8 +146,13 @@ def _parse_moment(value: str, time_of_day: time) -> datetime:
     return datetime.fromisoformat(value)
 
 
+def _flag_option(name: str) -> Option:
+    words = ("true",) if name in _ALWAYS_TRUE else ("false", "true")
+    return Option(partial(_flag, name), words[0], words)
+
+
 FLAGS = {
-    name: Option(partial(_flag, name), "true" if name in _ALWAYS_TRUE else "false")
+    name: _flag_option(name)
     for name, field in FIELDS.items()
     if RULES[field.attribute].kind is bool
     and (RULES[field.attribute].origin is Origin.CALLER or field.attribute is Attribute.TRUSTED)
@@ -140,9 +163,9 @@ _ID = {"id": Option(_key_id, "0x01")}
 
 OF_SECRETS = {**FLAGS, **_ID, "owner": Option(user_name, "orders"), "shared": Option(_users, "batch,audit")}
 OF_CERTIFICATES = {
-    "subject": Option(_subject, '"CN=orders, O=Example"'),
+    "subject": Option(_subject, '"CN=orders, O=Example"', sees_quotes=True),
     "names": Option(_names, "orders.example.com,10.0.0.7"),
-    "purpose": Option(_purposes, CA),
+    "purpose": Option(_purposes, "serverAuth,clientAuth", tuple(PURPOSES)),
     "issuer": Option(label, "root"),
     "not-before": Option(partial(_moment, time.min), "2020-01-01"),
     "not-after": Option(partial(_moment, time.max), "2040-12-31"),

@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from bridge.engine import HsmError
 from bridge.properties.lines import Mistake, bare, may_be_secret, shown
-from bridge.properties.option_values import OF_PAIRS, Option
+from bridge.properties.option_values import OF_PAIRS, Option, without_quotes
 from bridge.quoting import one_of
 from bridge.spellings import member_of, similar
 
 _OPTION = rf"(?:cka_)?(?:{'|'.join(OF_PAIRS).replace('-', '[-_]?')})\s*="
-_AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | [\s,]++\# )"
+_AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | \s++\# )"
 _LIST_GOES_ON = rf",\s*+(?!{_OPTION}|\#)"
+
+_NEXT_WORD = rf"\s++ (?! [\#,] | \Z | [^\s,=]++\s*+= | (?-i:{'|'.join(OF_PAIRS)}) (?![^\s:]) )"
+"""The name of an option does not continue a subject: its ``=`` may have been forgotten."""
 
 _SUBJECT = rf"""
     "[^"]*+" {_AFTER_VALUE}
     | "[^"]*=" .*? " {_AFTER_VALUE}
-    | (?!["']|{_OPTION}) (?: (?<==)"[^"]*+" | [^\s,] | {_LIST_GOES_ON} | \ \+\ | \s++(?![\#,]|[^\s,=]++\s*+=|\Z) )++
+    | (?!["']|{_OPTION}) (?: (?<==)"[^"]*+" | [^\s,] | {_LIST_GOES_ON} | \ \+\ | {_NEXT_WORD} )++
 """
 """keytool's form has quotes of its own, and blanks. It may be pasted into quotes, or without any."""
 
@@ -45,13 +48,6 @@ class Given(NamedTuple):
     name: str
     written: str = ""
 
-    @property
-    def value(self) -> str:
-        """The value without quotes."""
-        if len(self.written) > 1 and self.written[0] == self.written[-1] and self.written[0] in "\"'":
-            return self.written[1:-1]
-        return self.written.removesuffix(",")
-
 
 @dataclass
 class Options:
@@ -67,9 +63,10 @@ class Options:
     mended: dict[str, str] = field(default_factory=dict)
     mistakes: list[str] = field(default_factory=list)
 
-    def after(self, start: str) -> str:
-        """Return a line with the mended options."""
-        return " ".join([start, *self.mended.values()])
+    def after(self, start: str, known: Container[str] = OF_PAIRS) -> str:
+        """Return a line with those of the mended options that it takes, but without what may be a password."""
+        kept = [f"{name}=…" if may_be_secret(text) else text for name, text in self.mended.items() if name in known]
+        return " ".join([start, *kept])
 
 
 def split(value: str) -> tuple[list[str], list[Given]]:
@@ -107,7 +104,7 @@ def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Option
         if name in options.mended:
             options.mistakes.append(f"Give {name} only once.")
         else:
-            _add(options, name, each, known[name])
+            _add(options, name, each.written, known[name])
     return options
 
 
@@ -120,23 +117,20 @@ def _unknown(given: Given, meant: str | None, known: Mapping[str, Option]) -> st
     return f"{cause} It takes {one_of(known)}."
 
 
-def _add(options: Options, name: str, given: Given, option: Option) -> None:
-    options.mended[name] = f"{name}={option.example}"
+def _add(options: Options, name: str, written: str, option: Option) -> None:
+    value = without_quotes(written)
     try:
-        options.values[name] = option.parse(_checked(name, given.value))
-    except Mistake as mistake:
-        options.mistakes.append(str(mistake))
-    except HsmError as error:
+        _require_one_value(name, value)
+        options.values[name] = option.parse(written if option.sees_quotes else value)
+    except (Mistake, HsmError) as error:
         options.mistakes.append(error.message)
-    else:
-        if not may_be_secret(given.written):
-            options.mended[name] = f"{name}={given.written}".replace("\\", "\\\\")
+        written = similar(value, option.words) or option.example
+    options.mended[name] = f"{name}={written}".replace("\\", "\\\\")
 
 
-def _checked(name: str, value: str) -> str:
+def _require_one_value(name: str, value: str) -> None:
     if not value:
         raise Mistake(f"Give {name} with a value.")
     outside_uris = re.sub(r"://[^\s,]*", "", value) if name == "names" else value
     if "=" in outside_uris and name != "subject":
         raise Mistake(f"The value of {name} has a `=`. Check the name of the next option, and put a blank before it.")
-    return value

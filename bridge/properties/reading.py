@@ -16,6 +16,7 @@ from bridge.spellings import nearest, plain
 from bridge.text import absolute_path, strip_bom_and_newline
 
 _MAX_KEY_LENGTH = 64  # of a misspelt key
+_WHERE_A_LABEL_ENDS = "If the label has a colon or a blank, write ` = ` after it."
 
 
 def _stem(key: str) -> str:
@@ -55,7 +56,7 @@ def _parse(file: Path, content: bytes) -> Properties:
         if earlier is not line:
             cause = f"Line {earlier.number} has the same key. Keep one of them."
             if len(_readings(line, SETTINGS[field])) > 1:
-                cause += " If a label has a colon or a blank, put a blank before `=`."
+                cause += f" {_WHERE_A_LABEL_ENDS}"
             raise line.error(cause)
 
     properties = Properties(**values)
@@ -67,18 +68,24 @@ def _add_line(values: dict[str, Any], field: str, line: Line) -> Entry:
     """Add the first reading of a line that has no mistake, and return it."""
     setting = SETTINGS[field]
     mistakes = []
+    wrong_starts = []
     for key, value in _readings(line, setting):
         try:
             entry = _entry(line, setting, key, value)
             _add(values, field, entry)
             return entry
+        except WrongStart as mistake:
+            wrong_starts.append(mistake)
         except Mistake as mistake:
             mistakes.append(mistake)
         except HsmError as error:
             mistakes.append(Mistake(error.message))
 
-    likeliest = next((each for each in mistakes if not isinstance(each, WrongStart)), mistakes[-1])
-    raise line.error(str(likeliest), likeliest.example or setting.example)
+    likeliest = [*mistakes, *wrong_starts][0]
+    if not mistakes and line.split_at_equals() != line.split(has_free_name=True):
+        # An example could be for another label than the user means.
+        raise line.error(f"{likeliest.message} {_WHERE_A_LABEL_ENDS}")
+    raise line.error(likeliest.message, likeliest.example or setting.example)
 
 
 def _readings(line: Line, setting: Setting) -> list[tuple[str, str]]:

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from bridge.properties.lines import Line, comment_of, has_share
 
-_LIKE_A_PATH = re.compile(r"#(\d|\S*[/\\.]\w)")
+_LIKE_A_PATH = re.compile(r"#(\d|\S*[/\\.]\w|\s\S*[/\\]\S*\s*\Z)")
+_PLUS_IN_QUOTES = re.compile(r"""subject\s*=\s*(["'])(?=[^"']* \+ [A-Z][A-Z\d.]*=)[^"']*+\1(?![^\s,])""")
 _HAS_SHARES = bool(Path("//server/share").drive)
 
 
@@ -24,6 +25,12 @@ def on_file_name(line: Line) -> Iterator[str]:
     """Look at the path in a line's key."""
     key, _ = line.split(has_free_name=True)
     return _on_share(key)
+
+
+def on_subject(line: Line) -> Iterator[str]:
+    """Look at the subject of a certificate."""
+    if _PLUS_IN_QUOTES.search(line.text):
+        yield "In a subject with quotes around it, ` + ` is text. To join two attributes, leave out the quotes."
 
 
 def _on_share(written: str) -> Iterator[str]:

@@ -255,6 +255,7 @@ class Properties:
             "key.receipts = ec secp256r1",
             "a secret key, or a pair with a certificate",
             needs_files=True,
+            remarks=remarks.on_subject,
         ),
     ] = field(default_factory=dict)
     imports: Annotated[
@@ -296,6 +297,7 @@ class Properties:
             'certificate.receipts = subject="CN=Receipts"',
             "a new certificate for an imported pair or a twin's; the label `*` means all pairs without one",
             needs_files=True,
+            remarks=remarks.on_subject,
         ),
     ] = field(default_factory=dict)
     jce: Annotated[

@@ -53,11 +53,14 @@ def with_requested_certificates(keys: Sequence[PlannedKey], properties: Properti
         request = by_pair.get(each.pair)
         if request and request.key_id is not None:
             each = each.with_id(request.key_id)
-        if request and each.key.object_class is PRIVATE:
-            each = replace(each, certificate=(each.certificate or DEFAULT_OPTIONS).updated(request.certificate))
-            lines[label] = request.line
-        elif label in properties.keys and each.key.object_class is PRIVATE:
+        if label in properties.keys and each.key.object_class is PRIVATE:
             lines[label] = properties.keys[label].line
+        if request and each.key.object_class is PRIVATE:
+            own = each.certificate or DEFAULT_OPTIONS
+            each = replace(each, certificate=own.updated(request.certificate))
+            # An error belongs to the line that names the issuer.
+            if request.certificate.issuer or not own.issuer:
+                lines[label] = request.line
         certified.append(each)
 
     require_issuers(certified, lines)
@@ -71,6 +74,8 @@ def _require_pairs(keys: Sequence[PlannedKey], properties: Properties) -> None:
             raise request.line.error("Each pair needs an ID of its own, so name its label in place of `*`.")
         if label != _ALL and label not in labels:
             cause = f"No private key has the label {label!r}."
+            if any(each.key.label == label for each in keys):
+                raise request.line.error(f"{cause} Only a whole pair gets a certificate: remove this line.")
             if not labels:
                 raise request.line.error(f"{cause} Declare or import one.", key_line(label, "rsa 2048"))
 

@@ -15,7 +15,7 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.material import Key, PublicKey, describe
 from bridge.properties.key_lines import KeyLine, certificate_line, key_line
 from bridge.properties.lines import Line
-from bridge.properties.option_values import OF_SECRETS
+from bridge.properties.option_values import OF_CERTIFICATES, OF_SECRETS
 from bridge.properties.settings import Properties
 from bridge.twin.attributes import Uncopyable
 from bridge.twin.certificate_requests import with_default_certificate, with_requested_certificates
@@ -68,7 +68,7 @@ def with_declared(
     for label, line in properties.keys.items():
         if label in twin_labels:
             cause = "The twin has a key with this label. Choose another label, or give the twin's pair a certificate."
-            raise line.line.error(cause, certificate_line(label))
+            raise line.line.error(cause, line.options.after(certificate_line(label), OF_CERTIFICATES))
         halves = _halves(label, line, public_keys.get(label.lower()), require_kind)
         own += [_declared(half, line, properties.default_user, is_alone=len(halves) == 1) for half in halves]
         _warn_if_short(label, line, differences)

@@ -41,7 +41,8 @@ def _write_certificate_files(home: Path, plan: Plan, keys: Sequence[PlannedKey])
     aliases = {authority_of(properties, keys).certificate: "test-ca"}
     for alias, certificate in plan.trusted.items():
         aliases.setdefault(certificate.der, alias)
-    for each in keys:
+    # A root is called after its own key, not after one that it has issued.
+    for each in sorted(keys, key=lambda each: 0 if each.certificate is None else len(each.chain)):
         if each.chain:
             aliases.setdefault(each.chain[-1].der, each.key.label)
     roots = dict(zip(unique_names(map(str.lower, aliases.values())), aliases, strict=True))

@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.importing.entries import Source
+from bridge.engine.keys.material import describe
+from bridge.importing.entries import Source, SourceKey
 from bridge.properties.lines import Line, escaped
 from bridge.properties.settings import LabelLine, Properties
 from bridge.quoting import some_labels
 from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
 from bridge.twin.keys import PlannedKey
-from bridge.twin.material import without_listed
+from bridge.twin.material import kind_name, without_listed
 
 _JAVA_ALIAS = "1"
 """The JDK's PKCS12 keystore numbers the keys that have no friendlyName."""
@@ -40,7 +41,7 @@ def with_labels(sources: Mapping[Path, Source], properties: Properties) -> dict[
         for key in sources[each.path].keys:
             place = _Place(each.path, key.alias)
             full_names[place] = f"{file}:{key.alias}"
-            for name in set(map(str.lower, _names(file, place))):
+            for name in set(map(str.lower, _names(file, each.path, key))):
                 by_name[name].append(place)
 
     lines: dict[_Place, LabelLine] = {}
@@ -52,11 +53,10 @@ def with_labels(sources: Mapping[Path, Source], properties: Properties) -> dict[
     return {path: _relabelled(path, source, lines) for path, source in sources.items()}
 
 
-def _names(file: str, place: _Place) -> Iterator[str]:
-    yield place.alias
-    for name in (file, place.path.name):
-        yield name
-        yield f"{name}:{place.alias}"
+def _names(file: str, path: Path, key: SourceKey) -> list[str]:
+    files = [file, path.name]
+    aliases = [key.alias, _JAVA_ALIAS] if key.is_nameless else [key.alias]
+    return [*files, *aliases, *(f"{name}:{alias}" for name in files for alias in aliases)]
 
 
 def _only_place(places: Sequence[_Place], full_names: Mapping[_Place, str], label: LabelLine) -> _Place:
@@ -67,7 +67,7 @@ def _only_place(places: Sequence[_Place], full_names: Mapping[_Place, str], labe
 
     choices = [full_names[each] for each in places or full_names]
     cause = "Several imported keys have this name" if places else "No imported key has this name"
-    raise label.line.error(f"{cause}. Choose among {some_labels(choices)}.", label_line(choices[0], label.label))
+    raise label.line.error(f"{cause}. Choose among {some_labels(choices)}.")
 
 
 def label_line(name: str, label: str) -> str:
@@ -100,14 +100,20 @@ def with_java_alias(
     if len(fitting) == 1:
         return {fitting.get(key, key): its_line for key, its_line in imported.items()}
 
-    labels = [key.names[0] for key in fitting or nameless]
-    cause = (
-        "several imported keys without a name fit it" if fitting else "no imported key without a name is left for it"
-    )
-    differences.warn(
-        line.line.message(
-            f"This key gets a random value, because {cause}: {some_labels(labels)}.",
-            f"To choose one of its type and size, add a line such as: {label_line(labels[0], _JAVA_ALIAS)}",
-        )
-    )
+    differences.warn(line.line.message("This key gets a random value.", _why_not(list(fitting), nameless)))
     return imported
+
+
+def _why_not(fitting: Sequence[GivenKey], nameless: Sequence[GivenKey]) -> str:
+    if fitting:
+        labels = [key.names[0] for key in fitting]
+        return (
+            f"Several imported keys without a name fit it: {some_labels(labels)}. "
+            f"To choose one, add a line such as: {label_line(labels[0], _JAVA_ALIAS)}"
+        )
+
+    first = nameless[0]
+    return (
+        "Each imported key without a name has another type or size, or another line names it. "
+        f"{first.names[0]!r} is {kind_name(describe(first.value, first.secret_type))}."
+    )

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.import_checks import import_value
-from bridge.engine.keys.material import Key, PrivateKey, PublicKey, describe, encode
+from bridge.engine.keys.material import PublicKey, describe
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import Source, SourceKey, is_placeholder, unique_names
 from bridge.properties.key_lines import key_line
@@ -18,6 +18,7 @@ from bridge.properties.settings import Import, Properties
 from bridge.twin.differences import Differences
 from bridge.twin.import_labels import label_line, with_labels
 from bridge.twin.key_files import GivenKey, keys_in, read_key_file
+from bridge.twin.material import contains
 
 KindCheck = Callable[[Attributes], None]
 """Raises :class:`HsmError` for a type or size that the cluster does not hold."""
@@ -64,20 +65,19 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
     for key in sorted(keys_in(sources, Differences()), key=lambda each: isinstance(each.value, PublicKey)):
         alias = key.names[0] or key.file.stem
         earlier = by_alias.setdefault(alias, replace(key, names=(alias,)))
-        if not _contains(earlier.value, key.value):
-            cause = f"{earlier.file.name} has another key with the alias {alias!r}. Give one of them another label."
-            raise lines[key.file].error(cause, label_line(f"{names[key.file]}:{alias}", f"{alias}-2"))
+        if contains(earlier.value, key.value):
+            continue
+        for given in properties.labels.values():
+            if given.label == alias:
+                raise given.line.error("Another imported key has this label. Choose another one.")
+
+        cause = f"{earlier.file.name} has another key with the alias {alias!r}. Give one of them another label."
+        raise lines[key.file].error(cause, label_line(f"{names[key.file]}:{alias}", f"{alias}-2"))
 
     entries = dict.fromkeys(entry for source in sources.values() for entry in source.trusted.items())
     aliases = unique_names((alias for alias, _ in entries), others=by_alias)
     trusted = {alias: found for alias, (_, found) in zip(aliases, entries, strict=True)}
     return Imported({key: lines[key.file] for key in by_alias.values()}, trusted)
-
-
-def _contains(value: Key, other: Key) -> bool:
-    if isinstance(value, PrivateKey) and isinstance(other, PublicKey):
-        value = value.public_key()
-    return encode(value) == encode(other)
 
 
 def _read(name: str, file: Import, key_passwords: Sequence[str]) -> Source:

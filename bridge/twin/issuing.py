@@ -15,9 +15,9 @@ from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.model.objects import HsmObject
 from bridge.importing.certificates import Certificate
 from bridge.properties.key_lines import certificate_line
-from bridge.properties.lines import Line
+from bridge.properties.lines import Line, shown
 from bridge.properties.settings import Properties
-from bridge.spellings import nearest
+from bridge.spellings import similar
 from bridge.twin.keys import PlannedKey
 
 if TYPE_CHECKING:
@@ -50,21 +50,21 @@ def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line]) -> No
 
 def _require_issuer(label: str, private: Mapping[str, PlannedKey], line: Line) -> None:
     if label not in private:
-        raise line.error(
-            f"The issuer is the label of a pair, or this pair's own; the nearest is {nearest(label, private)!r}."
-        )
+        advice = "Name one with purpose=ca, or this pair itself for a self-signed certificate."
+        if meant := similar(label, private):
+            advice = f"The nearest is {meant!r}."
+        raise line.error(f"The issuer {shown(label)} is not the label of a pair. {advice}")
 
-    issuer = private[label]
-    if issuer.certificate is not None and not issuer.certificate.is_ca:
-        raise line.error(f"The issuer {label!r} is no CA. Add purpose=ca to its line.")
-    if issuer.certificate is None and not _has_ca_certificate(issuer):
-        cause = f"The issuer {label!r} has no certificate of a CA. Add a line that gives it one."
+    if not _is_ca(private[label]):
+        cause = f"The issuer {label!r} is no CA. Give it purpose=ca, in a line key.LABEL or certificate.LABEL."
         raise line.error(cause, f"{certificate_line(label)} purpose=ca")
 
 
-def _has_ca_certificate(planned: PlannedKey) -> bool:
+def _is_ca(planned: PlannedKey) -> bool:
     from bridge.ca.key_certificates import Signer  # X.509 is slow to load
 
+    if planned.certificate is not None:
+        return planned.certificate.is_ca
     try:
         Signer.of(cast(PrivateKey, planned.value), planned.chain[0].der)
     except (IndexError, ValueError):

@@ -9,7 +9,7 @@ from dataclasses import replace
 from bridge.engine import Attribute, KeyType
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
 from bridge.engine.keys.attributes import Attributes, key_type_of
-from bridge.engine.keys.material import PublicKey, describe, encode, size_name
+from bridge.engine.keys.material import Key, PrivateKey, PublicKey, describe, encode, size_name
 from bridge.engine.notations import FIELDS
 from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
@@ -64,10 +64,17 @@ def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differe
             differences.add("different keys with one label all have the value of its file", key.names[0])
         for each in fitting:
             earlier = by_pair.setdefault(each.pair, key)
-            if encode(earlier.value) != encode(key.value):
+            if not contains(earlier.value, key.value):
                 raise key.error(f"is for {each.key.label!r}, as the {earlier} is, but differs from it: remove one")
 
     return [_with_value(each, by_pair.get(each.pair)) for each in keys]
+
+
+def contains(value: Key, other: Key) -> bool:
+    """Return whether the other key is the same, or the public half of a private one."""
+    if isinstance(value, PrivateKey) and isinstance(other, PublicKey):
+        value = value.public_key()
+    return encode(value) == encode(other)
 
 
 def _by_label(keys: Sequence[PlannedKey]) -> dict[str, list[PlannedKey]]:

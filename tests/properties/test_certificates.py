@@ -1,5 +1,6 @@
 """What lines can ask of certificates. OpenSSL and the JDK judge the results."""
 
+import re
 import ssl
 import threading
 from datetime import UTC, datetime, timedelta
@@ -153,6 +154,12 @@ class TestIssuer:
         assert by_openssl("a", "-check_ss_sig") == "a.pem: OK\n"
         assert by_pkix("a") == "NO_TRUST_ANCHOR"
 
+    def test_a_trusted_root_is_called_after_its_own_key(self, save):
+        with TemporaryHsm(properties=save("key.a = p256 issuer=top\nkey.top = p256 purpose=ca issuer=top")) as hsm:
+            printed = shell(f"openssl pkcs12 -in {hsm.home}/truststore.p12 -passin pass:")
+
+        assert re.findall("friendlyName: (.*)", printed) == ["test-ca", "top"]
+
     def test_an_ml_dsa_key_signs_its_own(self, save):
         issue(save("key.a = ml-dsa 44 issuer=a"))
 
@@ -172,9 +179,10 @@ class TestIssuer:
     @pytest.mark.parametrize(
         ("lines", "cause"),
         [
-            ("key.a = p256 issuer=tpo\nkey.top = p256 purpose=ca", "the nearest is 'top'"),
-            ("key.a = p256 issuer=b\nkey.b = aes 256", "The issuer is the label of a pair"),
-            ("key.a = p256 issuer=b\nkey.b = p256", "The issuer 'b' is no CA. Add purpose=ca"),
+            ("key.a = p256 issuer=tops\nkey.top = p256 purpose=ca", "The nearest is 'top'"),
+            ("key.a = p256 issuer=b\nkey.b = aes 256", "The issuer 'b' is not the label of a pair"),
+            ("key.a = p256 issuer=b\nkey.b = p256", "The issuer 'b' is no CA. Give it purpose=ca"),
+            ("key.a = p256 issuer=b\ncertificate.a = names=a.test", "is not the label of a pair"),
             ("key.a = p256 purpose=ca issuer=b\nkey.b = p256 purpose=ca issuer=a", "Its issuers lead back to it"),
             ("key.a = p256 not-before=2030-01-02 not-after=2030-01-01", "would end before it begins"),
             ("certificate.a = not-before=+1d\nkey.a = p256 not-after=-1d", "would end before it begins"),
@@ -277,9 +285,9 @@ def assert_pasted(principal, form):
     [
         "CN=Unknown, OU=Unknown, O=Unknown, L=Unknown, ST=Unknown, C=Unknown",
         'CN=My Shop, O="Example, Inc.", C=DE',
-        'CN="#1", O="Shop #1", OU="a, C=b"',
-        'O="R+D", CN="Say \\"hi\\""',
-        "EMAILADDRESS=a@b.test, SERIALNUMBER=1, CN=a + UID=b, OID.2.5.4.97=VATDE-1, DC=example",
+        'CN="#1", O="Shop #1", OU="a, b"',
+        'O="R+D", CN="a=b"',
+        "EMAILADDRESS=a@b.test, SERIALNUMBER=1, CN=a, OID.2.5.4.97=VATDE-1, DC=example",
         f"CN={'long ' * 20}name",
     ],
 )
@@ -289,20 +297,35 @@ def test_a_subject_is_pasted_as_keytool_prints_it(subject, form):
     assert_pasted(JClass("javax.security.auth.x500.X500Principal")(subject), form)
 
 
+@pytest.mark.parametrize("form", ["subject={}", 'subject="{}" id=01'])
+def test_a_pasted_subject_may_have_what_a_typed_one_reads_otherwise(form):
+    ensure_jvm()
+    subject = 'CN=a + UID=b, OU="a, C=b", O="Say \\"hi\\""'
+
+    assert_pasted(JClass("javax.security.auth.x500.X500Principal")(subject), form)
+
+
 @given(st.lists(st.tuples(_KEYWORDS, _VALUES), min_size=1, max_size=4), st.sampled_from(["{}", '"{}"']))
 def test_any_subject_is_pasted_as_keytool_prints_it(attributes, form):
     ensure_jvm()
-    subject = ", ".join(f'{keyword}="{value}"' for keyword, value in attributes)
+    subject = ", ".join(["CN=My Shop", *(f'{keyword}="{value}"' for keyword, value in attributes)])
 
     assert_pasted(JClass("javax.security.auth.x500.X500Principal")(subject), f"subject={form} id=01")
 
 
 @pytest.mark.parametrize(
-    ("text", "meant"),
-    [("O=R+D", r"O=R\+D"), ("CN=a + b", r"CN=a \+ b"), ("CN=a+OU=b", r"CN=a\+OU=b"), (r"CN=a\\,O=b", r"CN=a\,O=b")],
+    ("written", "meant"),
+    [
+        ("O=R+D", r"O=R\+D"),
+        ('"CN=a + OU=b"', r"CN=a \+ OU=b"),
+        ("CN=a+OU=b", r"CN=a\+OU=b"),
+        (r'"CN=a\\, O=b"', r"CN=a\,O=b"),
+        (r"""'CN="M\\C3\\BCller"'""", "CN=Müller"),
+        (r"""'CN="\\#1"'""", r"CN=\#1"),
+    ],
 )
-def test_the_spellings_of_version_0_7_keep_their_meaning(text, meant):
-    assert subject_in(f'subject="{text}"').rfc4514_string() == meant
+def test_the_spellings_of_version_0_7_keep_their_meaning(written, meant):
+    assert subject_in(f"subject={written}").rfc4514_string() == meant
 
 
 @pytest.mark.usefixtures("beside")

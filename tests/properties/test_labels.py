@@ -30,6 +30,7 @@ def owners_of(certificate, hsm):
     [
         ("unnamed.p12", "unnamed.p12"),
         ("unnamed.p12", "unnamed"),
+        ("unnamed.p12", "1"),
         ("named.p12", "named.p12"),
         ("named.p12", "Server"),
         ("encrypted.pem", "encrypted.pem"),
@@ -82,12 +83,12 @@ def test_the_label_of_a_key_password_may_have_a_blank(save):
     ("lines", "cause"),
     [
         ("# none\nlabel.a = b", "line 2: No key is imported."),
-        (f"{UNNAMED}label.1 = b", "line 2: No imported key has this name. Choose among 'unnamed.p12:unnamed'."),
+        (f"{UNNAMED}label.2 = b", "line 2: No imported key has this name. Choose among 'unnamed.p12:unnamed'."),
         (f"{SEVERAL}label.several.p12 = b", "line 2: Several imported keys have this name."),
         (f"{UNNAMED}label.unnamed =", "line 2: The value is the new label."),
         (f"{UNNAMED}label.unnamed = a\nlabel.unnamed.p12 = b", "line 3: Line 2 gives the same key a label."),
         (f"{UNNAMED}label.unnamed = a\nkey.a = rsa 3072", "line 2: The imported key is RSA 2048"),
-        (f"{SEVERAL}label.rsa = ec", "has another key with the alias 'ec'"),
+        (f"{SEVERAL}label.rsa = ec", "line 2: Another imported key has this label."),
     ],
 )
 def test_a_label_that_cannot_be_given_is_refused(save, lines, cause):
@@ -116,10 +117,10 @@ class TestAliasOfJava:
     @pytest.mark.parametrize(
         ("lines", "cause"),
         [
-            ("import.plain.der =\nkey.1 = rsa 2048", "several imported keys without a name fit it: 'unnamed', 'plain'"),
-            ("key.unnamed = rsa 2048\nkey.1 = rsa 2048", "is left for it: 'unnamed'"),
-            ("certificate.unnamed =\nkey.1 = rsa 2048", "is left for it: 'unnamed'"),
-            ("# another type\nkey.1 = ec p256", "is left for it: 'unnamed'"),
+            ("import.plain.der =\nkey.1 = rsa 2048", "Several imported keys without a name fit it: 'unnamed', 'plain'"),
+            ("key.unnamed = rsa 2048\nkey.1 = rsa 2048", "another line names it"),
+            ("certificate.unnamed =\nkey.1 = rsa 2048", "another line names it"),
+            ("# another type\nkey.1 = ec p256", "'unnamed' is RSA 2048"),
         ],
     )
     def test_a_random_key_gets_a_warning(self, save, lines, cause):
@@ -181,6 +182,13 @@ class TestPublicKey:
 
         assert key.attributes[Attribute.PUBLIC_KEY_INFO] == public_key("resources/rsa.pem")
 
+    def test_it_may_have_the_label_of_its_pairs_public_key(self, save):
+        lines = "import.partner.pem =\nimport.rsa.key =\nkey.rsa = rsa 2048 public-label=partner"
+
+        with TemporaryHsm(properties=save(lines)) as hsm:
+            assert keys_of(hsm).keys() == {"rsa", "partner"}
+            assert owners_of("rsa.pem", hsm) == {"rsa"}
+
     def test_beside_its_private_key_it_adds_nothing(self, save):
         with TemporaryHsm(properties=save("import.partner.pem =\nimport.rsa.key =\nlabel.partner = rsa")) as hsm:
             assert keys_of(hsm).keys() == {"rsa", "rsa:Public"}
@@ -190,7 +198,7 @@ class TestPublicKey:
         [
             ("key.partner = rsa 2048 subject=CN=a", "Only the public key of this label is imported. Leave out subject"),
             ("key.a = rsa 2048 public-label=partner", "its label belongs to the pair 'a'"),
-            ("certificate.partner =", "No private key has the label 'partner'"),
+            ("certificate.partner =", "Only a whole pair gets a certificate"),
             ("import.two.pem =", "more than one public key"),
         ],
     )

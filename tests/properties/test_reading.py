@@ -227,6 +227,9 @@ def test_an_unknown_key_names_the_nearest(save, key, nearest):
         ("key.a = p256 subject=C=Österreich", "only letters, digits"),
         pytest.param("key.a = p256 subject=CN=a" + ', O="b' * 2000, "at most 10,000 characters", id="long subject"),
         ("key.a = p256 ca=true", "subject, names, purpose, issuer"),
+        ("key.a = p256 subject=CN=Shop extractable false", "Give extractable with a value"),
+        ("key.a = p256 subject=CN=Shop extractable:false", "The nearest is extractable"),
+        ("key.a = p256 names=https://a.test/{id}", "a URI"),
         ("key.a = p256 purpose=tls", "serverAuth, clientAuth"),
         ("key.a = p256 purpose=timeStamping,ca", "no other purpose"),
         ("key.a = p256 not-after=31.12.2030", "2030-12-31"),
@@ -268,13 +271,22 @@ def test_a_mistake_gets_its_line_its_cause_and_an_example_that_works(save, line,
         ("key.a = rsa 1024 subject=CN=a b extractable=false", "key.a = rsa 2048 subject=CN=a b extractable=false"),
         ("key.a.extractable = false", "key.a = rsa 2048 extractable=false"),
         ("key.orders:signing=ec p999 sign=true", "key.orders:signing = ec secp256r1 sign=true"),
-        ("key.my key=dsa", "key.my key = rsa 2048"),
+        ("key.my key = dsa", "key.my key = rsa 2048"),
+        ("key.a = aes 256 sign=treu wrap=flase", "key.a = aes 256 sign=true wrap=false"),
+        ("key.a = p256 purpose=server names=user.a.test", "key.a = ec p256 purpose=serverAuth names=user.a.test"),
         ("key.a: aes 32 sign=false", "key.a = aes 256 sign=false"),
         ("certificate.a:b=names=c id=x", "certificate.a:b = names=c id=0x01"),
     ],
 )
 def test_an_example_keeps_the_label_and_the_options(save, line, example):
     assert refusal(save(f"mode = fips\n{line}")).endswith(f" For example: {example}")
+
+
+@pytest.mark.parametrize(
+    "line", ["key.my key=dsa", "key.my key : p256 sign=false", "key.orders:signing: p256", "certificate.a:b"]
+)
+def test_a_label_whose_end_is_in_doubt_gets_no_example(save, line):
+    assert refusal(save(line)).endswith("If the label has a colon or a blank, write ` = ` after it.")
 
 
 @pytest.mark.parametrize("line", ["twin=production", "import.test-keys.p12 = changeit"])
@@ -298,7 +310,12 @@ def test_a_path_in_quotes_may_have_what_begins_a_comment(save):
     assert not file.warnings
 
 
-CAUSES = {"#": "put the path in quotes", "share": "only Windows can open", "encoding": "save the file as UTF-8"}
+CAUSES = {
+    "+": "leave out the quotes",
+    "#": "put the path in quotes",
+    "share": "only Windows can open",
+    "encoding": "save the file as UTF-8",
+}
 
 
 @pytest.mark.parametrize(
@@ -319,6 +336,8 @@ def test_an_error_names_what_was_read_otherwise(save, line, cause):
     ("line", "cause"),
     [
         ("keystore = build #1/keys.p12", "#"),
+        ("keystore = build # 1/keys.p12", "#"),
+        ('key.b = p256 subject="CN=a + OU=b"', "+"),
         (r"ca = \\server\share\ca.pem", "share"),
         ("key.\u0152uvre = aes 256", "encoding"),
         ("key.\xc3\xa4 = aes 256 # UTF-8 in a file with a \xe4", "encoding"),
@@ -381,6 +400,7 @@ def test_a_key_that_stands_twice_names_both_lines(save):
         "key.a = rsa 1 public-label=a\\\nuser.app:s3cr3t",
         "key.a = p256 issuer=a\\\nuser.app:s3cr3t",
         "key.a = rsa 1 names=https://app:s3cr3t@a.test",
+        "key.a: dsa \\\nuser.app: s3cr3t x=1",
         "label.a = b\\\nuser.app=s3cr3t",
     ],
 )
