@@ -153,16 +153,29 @@ def remove_folder(path: Path) -> None:
     _wait_until_closed(lambda: shutil.rmtree(path))
 
 
-def remove_open_file(path: Path) -> None:
-    """Remove a file that processes may have open through :func:`open_file`, if it exists. Its name is free at once."""
+def remove_open_file(path: Path, *, wait: bool = True) -> None:
+    """Remove a file that processes may have open through :func:`open_file`, if it exists. Its name is free at once.
+
+    Args:
+        wait: give a program that has opened it in the usual way a moment to close it.
+    """
     if sys.platform != "win32":
         path.unlink(missing_ok=True)
     elif not path.name.startswith(_REMOVED):
         # A deleted file may keep its name until it is closed.
         aside = path.with_name(f"{_REMOVED}{secrets.token_hex(8)}")
+        move = replace if wait else windows.move
         with suppress(FileNotFoundError):
-            replace(path, aside)
+            move(path, aside)
             aside.unlink()
+
+
+def is_held_open(path: Path) -> bool:
+    """Return whether a program has a file open on a system where that keeps others from changing it."""
+    if sys.platform == "win32":
+        return windows.is_open(path)
+    else:
+        return False
 
 
 def is_removed(descriptor: int, path: Path) -> bool:

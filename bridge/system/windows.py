@@ -25,6 +25,7 @@ assert sys.platform == "win32"  # noqa: S101 - mypy skips the rest on other syst
 
 # The numbers of winerror.h and winbase.h.
 _ACCESS_DENIED = 5
+_SHARING_VIOLATION = 32
 _LOCK_VIOLATION = 33
 _LOCK_AT_ONCE = 1
 _LOCK_EXCLUSIVELY = 2
@@ -77,6 +78,16 @@ def open_file(path: Path, flags: int, *, private: bool) -> int:
     with _os_errors(path):
         handle = win32file.CreateFile(str(path), access, _SHARE_ALL, rights, disposition, 0, None)
     return msvcrt.open_osfhandle(int(handle.Detach()), os.O_NOINHERIT | (flags & os.O_APPEND))
+
+
+def is_open(path: Path) -> bool:
+    """Return whether any process has a file open: Windows then refuses to open it without sharing."""
+    try:
+        with _os_errors(path):
+            win32file.CreateFile(str(path), win32file.GENERIC_READ, 0, None, win32file.OPEN_EXISTING, 0, None).Close()
+    except OSError as error:
+        return error.winerror == _SHARING_VIOLATION
+    return False
 
 
 def make_private_folder(path: Path) -> None:

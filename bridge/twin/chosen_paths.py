@@ -17,7 +17,7 @@ from bridge.properties.lines import escaped
 from bridge.properties.places import NamedPath
 from bridge.properties.settings import SETTINGS, Properties
 from bridge.store.disk.private_files import write_new
-from bridge.system.files import is_removed, open_file, remove_open_file, replace
+from bridge.system.files import is_held_open, is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
@@ -113,19 +113,36 @@ class ChosenPaths:
         else:
             write_new(draft, file.read_bytes())
 
-        path.unlink(missing_ok=True)
+        try:
+            remove_open_file(path, wait=False)
+        except PermissionError:
+            # Windows cannot remove a file that an earlier test has left open, but usually lets us write into it.
+            self._overwrite(name, draft, path)
+        else:
+            self._write_mark(name, draft)
+            replace(draft, path)
+        self._removals.callback(remove_open_file, path, wait=False)
+
+    def _overwrite(self, name: str, draft: Path, path: Path) -> None:
+        content = draft.read_bytes()
+        if content == path.read_bytes():
+            return
+
+        with os.fdopen(open_file(path, os.O_WRONLY | os.O_TRUNC), "wb") as file:
+            self._write_mark(name, draft)
+            file.write(content)
+
+    def _write_mark(self, name: str, draft: Path) -> None:
         os.lseek(self._marks[name], 0, os.SEEK_SET)
         os.write(self._marks[name], _fingerprint(draft))
-        replace(draft, path)
-        self._removals.callback(path.unlink, missing_ok=True)
 
     def keep(self) -> None:
         """Let the files stay after :meth:`close`, until another process reserves their paths."""
         self._removals.pop_all()
 
     def close(self) -> None:
-        """Remove the files, and give up their paths."""
-        with suppress(OSError), self._ends:  # the next process names a file that is in its way
+        """Remove the files, and give up their paths. On Windows, a file that is still open stays, with its mark."""
+        with suppress(OSError), self._ends:  # the next process replaces a file that stays, or says why it cannot
             self._removals.close()
 
 
@@ -177,5 +194,12 @@ def _foreign_file_error(name: str, chosen: NamedPath) -> HsmError:
 
 
 def _unwritable(name: str, chosen: NamedPath, error: OSError) -> HsmError:
+    if is_held_open(chosen.path):
+        cause = (
+            f"{chosen.path} cannot be written, because a program has it open and lets nobody change it. "
+            "Close it in the test that reads it, or end the program that still uses it."
+        )
+        return chosen.line.error(cause, code=ReturnCode.FUNCTION_FAILED)
+
     cause = f"{chosen.path} cannot be written ({error.strerror}). Choose another path."
     return chosen.line.error(cause, SETTINGS[name].example, ReturnCode.FUNCTION_FAILED)
