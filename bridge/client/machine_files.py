@@ -11,6 +11,7 @@ from bridge.locate.config_check import Entry
 from bridge.locate.config_file import ConfigFile
 from bridge.store.disk.layout import C_FILE, CONFIG_FILE
 from bridge.store.disk.private_files import replace_file
+from bridge.system import IS_UNIX
 
 Files = Mapping[str, Path]
 """By the field of :class:`Properties` that chooses a path. Variables and system properties are named after it."""
@@ -21,6 +22,16 @@ CERTIFICATE_FILES = {"keystore": "keystore.p12", "truststore": "truststore.p12",
 LIBRARY = "pkcs11_library"
 SUNPKCS11 = "sunpkcs11_config"
 _SUNPKCS11_FILE = "sunpkcs11.cfg"
+
+if IS_UNIX:
+    NO_LIBRARY = (
+        "This hsmbridge has no PKCS#11 library, because it was installed without a C compiler. "
+        "Install gcc or clang, and then hsmbridge again."
+    )
+else:
+    NO_LIBRARY = "hsmbridge has no PKCS#11 library on Windows. Run what needs it on Linux or macOS, and skip it here."
+
+LEFT_OUT = f"The PKCS#11 library and the configuration of SunPKCS11 are left out. {NO_LIBRARY}"
 
 
 def variable_of(name: str) -> str:

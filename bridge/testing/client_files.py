@@ -8,7 +8,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bridge.client.machine_files import Files, certificate_files, library_files
+from bridge.client.machine_files import LEFT_OUT, Files, certificate_files, library_files
 from bridge.installation import require_unix
 from bridge.properties.settings import Properties
 from bridge.system import IS_UNIX
@@ -16,6 +16,19 @@ from bridge.twin.chosen_paths import ChosenPaths
 
 if TYPE_CHECKING:
     from bridge.testing.network_access import Endpoint
+
+
+def _has_library() -> bool:
+    from bridge.pkcs11.build import TREE_MODULE
+
+    return IS_UNIX and TREE_MODULE.exists()
+
+
+def library_note(properties: Properties) -> str:
+    """Return why the machine's files lack the library, for a test that fails; empty if nothing is missing."""
+    if not properties.wants_files or _has_library():
+        return ""
+    return f"If this test uses PKCS#11, it cannot pass here. {LEFT_OUT}"
 
 
 class ClientFiles:
@@ -45,10 +58,8 @@ class ClientFiles:
         if not properties.wants_files:
             return {}
 
-        from bridge.pkcs11.build import TREE_MODULE
-
         files = certificate_files(self._home)
-        if with_library and IS_UNIX and TREE_MODULE.exists():
+        if with_library and _has_library():
             files |= library_files(self._home, self.library)
 
         if at_chosen_paths:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bridge.client.configuration import default_logging
 from bridge.client.installation import Installation
-from bridge.client.machine_files import read_options
+from bridge.client.machine_files import NO_LIBRARY, read_options
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.cache import user_cache
@@ -79,11 +79,7 @@ def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoi
     tree = Tree(folder / _CLIENT)
     library = tree.root / "lib" / TREE_MODULE.name
     if not TREE_MODULE.exists():
-        raise HsmError(
-            ReturnCode.FUNCTION_FAILED,
-            "This hsmbridge has no PKCS#11 library, because it was installed without a C compiler. "
-            "Install gcc or clang, and then hsmbridge again.",
-        )
+        raise HsmError(ReturnCode.FUNCTION_FAILED, NO_LIBRARY)
 
     endpoint = open_endpoint()
     server = {"hostname": endpoint.host, "port": endpoint.port, "enable": True}

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from collections import Counter
 
     from bridge.engine.findings.observations import Observation
+    from bridge.properties.settings import Properties
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.checks import Source, Trial
     from bridge.testing.hsm import TemporaryHsm
@@ -51,6 +52,7 @@ _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 _SKIPPED_HANDLES = itertools.cycle(range(0, 1 << 30, 1 << 16))
 
 _LOAN: pytest.StashKey[JvmLoan] = pytest.StashKey()
+_PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
 _TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
@@ -217,7 +219,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
             report.outcome = "failed"
             del report.wasxfail
         if report.failed and not is_only_error:
-            _explain_failure(report, call, findings)
+            _explain_failure(item, report, call, findings)
 
     item.stash[_RAISED] = ""
     if call.when == "teardown":
@@ -230,13 +232,15 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
     return has_called_xfail or (report.skipped and not hasattr(report, "wasxfail"))
 
 
-def _explain_failure(report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
+def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, and the options that help."""
-    from bridge.testing.pytest_remedies import advice_after
+    from bridge.testing.pytest_remedies import advice_after, advice_on_library
 
     lines = findings.splitlines()
     if call.excinfo is not None:
         lines += [line for line in advice_after(call.excinfo.value) if line not in lines]
+    if _PROPERTIES in item.stash:
+        lines += advice_on_library(item.stash[_PROPERTIES], report.longreprtext)
     text = "\n".join(lines)
     if not text:
         return
@@ -399,6 +403,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
+        request.node.stash[_PROPERTIES] = hsm.properties
 
         for name in set(OTHER_HSM) - project_variables(request):
             environment.delenv(name, raising=False)
@@ -419,6 +424,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         with _judged(request, policy, hsm.observations), loan:
             yield hsm
         del request.node.stash[_LOAN]
+        del request.node.stash[_PROPERTIES]
 
 
 @pytest.fixture(scope="session")

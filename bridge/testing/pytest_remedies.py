@@ -6,6 +6,8 @@ import re
 import traceback
 
 from bridge.locate.rules import rule_list
+from bridge.properties.settings import Properties
+from bridge.testing.client_files import library_note
 from bridge.testing.run_report import IN_TESTS
 
 _REPLACEMENTS = {
@@ -53,6 +55,16 @@ def advice_on_switches(text: str) -> list[str]:
         f"If production has this switch, add `{line}` to the file of `--cloudhsm-properties`."
         for line in lines.values()
     ]
+
+
+def advice_on_library(properties: Properties, failure: str) -> list[str]:
+    """Say that the library is missing, if the file or a test's failure is about PKCS#11.
+
+    A program that misses the library may fail with any error, so a line of the file is reason enough.
+    """
+    if properties.names_pkcs11 or "pkcs11" in failure.lower():
+        return library_note(properties).splitlines()
+    return []
 
 
 def advice_after(error: BaseException) -> list[str]:

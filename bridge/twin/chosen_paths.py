@@ -25,11 +25,6 @@ _HANDOVER_SECONDS = 3  # the process of the last JVM ends a moment after it
 _PAUSE_SECONDS = 0.05
 _MARK_BYTES = 64
 
-_NO_LIBRARY = (
-    "This hsmbridge has no PKCS#11 library: Windows has none, and an installed command needs a C compiler for it. "
-    "Remove the line, or use hsmbridge's container."
-)
-
 
 def chosen_paths(properties: Properties) -> dict[str, NamedPath]:
     """Return the paths that a file chooses, by the names of :data:`Files`."""
@@ -92,17 +87,20 @@ class ChosenPaths:
     def place(self, files: Files) -> Files:
         """Put files at their chosen paths, and return all files with those paths.
 
+        The path of a file that is not among them stays empty, so that a team can share a line that one system lacks.
+
         Raises:
-            HsmError: with the line of a file that this system lacks, or that cannot be written.
+            HsmError: with the line of a file that cannot be written.
         """
         for name, chosen in self._chosen.items():
-            if name not in files:
-                raise chosen.line.error(_NO_LIBRARY, code=ReturnCode.FUNCTION_NOT_SUPPORTED)
             try:
-                self._put(name, files[name], chosen.path)
+                if name in files:
+                    self._put(name, files[name], chosen.path)
+                else:
+                    remove_open_file(chosen.path)  # an earlier process's, which leads to another HSM
             except OSError as error:
                 raise _unwritable(name, chosen, error) from None
-        return {**files, **{name: chosen.path for name, chosen in self._chosen.items()}}
+        return {**files, **{name: chosen.path for name, chosen in self._chosen.items() if name in files}}
 
     def _put(self, name: str, file: Path, path: Path) -> None:
         """Write the mark first, and the file in one step: what a killed process leaves at the path is still ours."""
@@ -121,7 +119,7 @@ class ChosenPaths:
         else:
             self._write_mark(name, draft)
             replace(draft, path)
-        self._removals.callback(remove_open_file, path, wait=False)
+        self._removals.callback(self._remove, name, path)
 
     def _overwrite(self, name: str, draft: Path, path: Path) -> None:
         content = draft.read_bytes()
@@ -132,9 +130,15 @@ class ChosenPaths:
             self._write_mark(name, draft)
             file.write(content)
 
-    def _write_mark(self, name: str, draft: Path) -> None:
+    def _remove(self, name: str, path: Path) -> None:
+        try:
+            remove_open_file(path, wait=False)
+        except PermissionError:
+            self._write_mark(name, path)  # it is still ours if the test has stored keys in it
+
+    def _write_mark(self, name: str, file: Path) -> None:
         os.lseek(self._marks[name], 0, os.SEEK_SET)
-        os.write(self._marks[name], _fingerprint(draft))
+        os.write(self._marks[name], _fingerprint(file))
 
     def keep(self) -> None:
         """Let the files stay after :meth:`close`, until another process reserves their paths."""

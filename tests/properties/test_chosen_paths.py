@@ -33,6 +33,20 @@ def test_a_file_that_an_earlier_process_has_left_is_replaced_and_removed(place):
     assert list(PATH.parent.iterdir()) == []
 
 
+def test_the_path_of_a_file_that_this_system_lacks_stays_empty(save):
+    properties = read_properties(save("sunpkcs11-config = target/pkcs11.cfg"))
+    Path("own").write_text("of an installation with a library")
+    with closing(ChosenPaths(properties)) as earlier:
+        earlier.place({"sunpkcs11_config": Path("own")})
+        earlier.keep()
+
+    with closing(ChosenPaths(properties)) as paths:
+        assert paths.place({"keystore": Path("own")}) == {"keystore": Path("own")}
+        assert not Path("target/pkcs11.cfg").exists()
+
+    assert list(Path("target").iterdir()) == []
+
+
 @pytest.mark.parametrize("has_mark", [False, True])
 def test_a_file_of_the_team_stays(place, has_mark):
     place(b"old", keep=has_mark)
@@ -50,7 +64,6 @@ def test_a_file_of_the_team_stays(place, has_mark):
         ("keystore = resources", "is a folder"),
         ("keystore = own/keys.p12", "cannot be written"),
         ("keystore = a\nca = a", "Another line has the same path"),
-        ("pkcs11-library = a.so", "has no PKCS#11 library"),
     ],
 )
 def test_an_unfit_path_is_refused_and_leaves_nothing(place, lines, cause):

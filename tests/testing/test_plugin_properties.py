@@ -50,6 +50,28 @@ def test_hides_a_refusal(cloudhsm_provider, algorithm):
         JClass("java.security.Signature").getInstance(algorithm, cloudhsm_provider)
 """
 
+WITHOUT_LIBRARY = """
+from bridge.pkcs11 import build
+
+build.TREE_MODULE = build.TREE_MODULE.with_name("never-compiled.so")
+"""
+
+MISSING_THE_LIBRARY = """
+import os
+
+
+def test_needs_only_the_keystore(cloudhsm):
+    assert os.path.isfile(os.environ["HSMBRIDGE_KEYSTORE"])
+
+
+def test_names_the_library(cloudhsm):
+    os.environ["HSMBRIDGE_PKCS11_LIBRARY"]
+
+
+def test_fails_in_other_words(cloudhsm):
+    open("target/token.cfg")
+"""
+
 NAMED = "--cloudhsm-properties=hsmbridge.properties"
 
 
@@ -94,3 +116,17 @@ def test_the_library_works_where_the_temporary_folder_is_mounted_noexec(machine,
 
     assert ran.stdout == "hsm1\n", ran.stderr
     assert list((tmp_path / ".cache/hsmbridge").iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "explained"),
+    [("sunpkcs11-config = target/token.cfg", 2), ("configure-pkcs11 = --enable-certificate-storage", 2), ("", 1)],
+)
+def test_without_a_library_a_test_that_misses_it_is_told_why(machine, tmp_path, line, explained):
+    (tmp_path / "hsmbridge.properties").write_text(f"key.receipts = ec secp256r1\n{line}")
+    (tmp_path / "conftest.py").write_text(WITHOUT_LIBRARY)
+
+    output = run(machine, tmp_path, MISSING_THE_LIBRARY, NAMED, "--tb=short")
+
+    assert "2 failed, 1 passed" in output
+    assert output.count("installed without a C compiler") == explained

@@ -15,7 +15,7 @@ from bridge.cli.session.new_home import NEW_HOME, NewHome, make_home, new_home_o
 from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.options import file_option
-from bridge.client.machine_files import variables_of
+from bridge.client.machine_files import LEFT_OUT, LIBRARY, variables_of
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.model.profiles import Mode
 from bridge.properties.reading import read_properties
@@ -60,6 +60,8 @@ def init(properties: Path | None, **options: Any) -> None:
     _show_twin(created)
     for note in created.plan.notes:
         click.echo(note, err=True)
+    if created.plan.properties.names_pkcs11 and LIBRARY not in created.files:
+        click.echo(LEFT_OUT, err=True)
 
     sealed = created.passphrase is not None
     steps = _variables(created) + _first_steps(created)
