@@ -12,6 +12,9 @@ from pathlib import Path
 PATIENCE = 600.0
 """Seconds after which a wait counts as a hang. It is no claim of speed, so it suits Wine on an overloaded machine."""
 
+PYTEST = [sys.executable, "-m", "pytest", "-p", "hsmbridge", "-p", "no:cacheprovider"]
+"""The words that run a user's tests."""
+
 
 def command() -> list[str]:
     """Return the words that start hsmbridge: the program that pip has installed, or else its module."""

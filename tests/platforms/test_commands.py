@@ -6,6 +6,7 @@ import subprocess
 import sys
 import sysconfig
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -84,6 +85,19 @@ def test_the_jdk_verifies_a_jar_that_the_hsm_has_signed(folder, home):
 
     assert "jar verified." in run(jdk_tool("jarsigner"), "-J-Duser.language=en", "-verify", jar).stdout
     assert "signer  private-key" in hsmbridge("keys").stdout
+
+
+def test_parallel_keytools_keep_each_others_keys_in_one_file(home):
+    def generate(alias: str) -> None:
+        hsmbridge("keytool", "-genkeypair", "-alias", alias, "-keyalg", "EC", "-dname", f"CN={alias}", *STORE)
+
+    aliases = ["first", "second", "third"]
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(generate, aliases))
+
+    listed = hsmbridge("keytool", "-list", "-v", *STORE).stdout
+    assert [alias for alias in aliases if f"CN={alias}" not in listed] == []
+    assert {path.name for path in Path().iterdir()} == {"home", "local", "tmp", "user", "schlüssel.p12"}
 
 
 def test_java_gets_its_class_path_options_and_arguments_as_they_are(folder, home):

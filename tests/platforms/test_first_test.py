@@ -2,53 +2,20 @@
 
 import json
 import locale
-import os
 import shutil
 import sys
-from pathlib import Path
-from xml.etree import ElementTree
 
 import pytest
 
 from bridge.runtime import MARKER
 from platforms import delivery
+from platforms.builds import build_command, has_passed, reported_cases, without_python
 from platforms.plain_java import SOURCES, write_twin
-from platforms.programs import jdk_tool, run
+from platforms.programs import run
 from support.docs.first_test import REFUSED_ALGORITHM, write_project
 from support.docs.pages import block
 
 pytestmark = pytest.mark.delivery
-
-
-def build_command(build_file: str) -> list[str]:
-    caches = delivery.FOLDER / "caches"
-    if build_file == "pom.xml":
-        name, options = "mvn", ["--batch-mode", f"-Dmaven.repo.local={caches / 'maven'}"]
-    else:
-        name, options = "gradle", ["--no-daemon", "--console=plain", "--gradle-user-home", str(caches / "gradle")]
-
-    program = shutil.which(name)
-    assert program is not None, f"Put {name} on the PATH."
-    return [program, *options, "test"]
-
-
-def without_python() -> dict[str, str]:
-    """Return the variables of a machine whose PATH has only the system's own programs."""
-    path = os.defpath
-    if "SYSTEMROOT" in os.environ:
-        path = str(Path(os.environ["SYSTEMROOT"], "System32"))
-    assert shutil.which("hsmbridge", path=path) is None
-
-    return {**os.environ, "PATH": path, "JAVA_HOME": str(Path(jdk_tool("javac")).resolve().parents[1])}
-
-
-def reported_cases(project: Path) -> list[ElementTree.Element]:
-    (report,) = project.rglob("TEST-*.xml")
-    return list(ElementTree.parse(report).iter("testcase"))  # noqa: S314
-
-
-def has_passed(case: ElementTree.Element) -> bool:
-    return not {child.tag for child in case} & {"failure", "error", "skipped"}
 
 
 @pytest.mark.parametrize("build_file", ["pom.xml", "build.gradle"])

@@ -19,12 +19,11 @@ from bridge.server.home_lock import is_served
 from bridge.system import files
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.temporary_folder import TemporaryFolder
-from platforms.programs import PATIENCE, command, hsmbridge, run, until
+from platforms.programs import PATIENCE, PYTEST, command, hsmbridge, run, until
 
 TWIN = """{"matched_keys": [{"attributes": {"label": "Schlüssel", "key-type": "aes", "key-length-bytes": 32},
   "key-info": {"key-owners": [{"username": "app"}]}}]}"""
 TOKEN_KEY = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True}
-PYTEST = [sys.executable, "-m", "pytest", "-p", "bridge.testing.plugin", "-p", "no:cacheprovider"]
 
 USERS_TESTS = """
 from contextlib import closing

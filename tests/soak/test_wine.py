@@ -68,6 +68,10 @@ def test_annotated_tests_have_a_twin_a_drill_and_findings(wine):
     assert " 1 passed" in wine.pytest("tests/platforms/test_first_test.py", "-k", "annotation")
 
 
+def test_maven_gets_the_keys_and_the_files_of_a_file_that_other_systems_share(wine):
+    assert " 2 passed" in wine.pytest("tests/platforms/test_machine_files.py", "-m", "delivery")
+
+
 def test_the_class_path_that_gradle_resolves_has_a_runtime_that_signs(wine):
     """Gradle runs on Linux here. It takes the runtimes of all platforms, and the provider chooses."""
     project = wine.folder / "with Gradle"
