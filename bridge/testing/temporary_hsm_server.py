@@ -23,7 +23,7 @@ from bridge.server.threaded_daemon import prepare_process
 from bridge.system.process_privacy import forget_secrets
 from bridge.system.resources import allow_open_files
 from bridge.testing.checks import Trial, parse_fail_on
-from bridge.testing.client_files import ClientFiles
+from bridge.testing.client_files import ClientFiles, library_note
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
@@ -132,7 +132,8 @@ class _Server:
                 return {"library": str(hsm.client.library)}
             case ["files", "own" | "chosen" as paths]:
                 files = hsm.client.files(hsm.properties, at_chosen_paths=paths == "chosen")
-                return {property_of(name): str(path) for name, path in files.items()}
+                paths_by_property = {property_of(name): str(path) for name, path in files.items()}
+                return {**paths_by_property, **_missing_library(hsm.properties)}
         return hsm.control.answer(request)
 
     def _check(self, arguments: Sequence[str]) -> Answer:
@@ -190,6 +191,13 @@ class _Server:
         with hsm.parts:
             self._others.forget(hsm.control)
             self._report.add(hsm.control.observations())
+
+
+def _missing_library(properties: Properties) -> Answer:
+    """Return what Java needs to explain the failure of a test; nothing if the library exists."""
+    if note := library_note(properties):
+        return {"library_note": note, "names_pkcs11": properties.names_pkcs11}
+    return {}
 
 
 def _for_java(properties: Properties) -> Answer:

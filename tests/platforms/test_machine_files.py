@@ -210,6 +210,7 @@ def test_under_maven_only_sunpkcs11_depends_on_the_system(folder, paths, tests, 
     with_sunpkcs11 = {case.get("name") for case in cases if case.get("name").startswith("sunPkcs11")}
     assert len(cases) == count
     assert set(failures) == (set() if HAS_LIBRARY else with_sunpkcs11), failures
+    assert [name for name, text in failures.items() if NO_LIBRARY not in text] == []
     until(lambda: not list(project.glob("target/new/*")), "the files at the chosen paths are removed")
 
 

@@ -71,7 +71,9 @@ def temporary(aws: bool, **values: Any) -> None:
       NAME pkcs11     the path of a PKCS#11 "library" that reaches it
       NAME files own|chosen
                       the machine's files, by their system properties;
-                      "chosen" puts them at the paths of --properties
+                      "chosen" puts them at the paths of --properties;
+                      without a library, a "library_note" for failed tests,
+                      and whether a line "names_pkcs11"
       NAME watch      include it in each `check` below
       check may-fail|fails|never TEST NAME [NAME...]
                       check the first HSM, the watched ones and the USES;

@@ -128,6 +128,11 @@ public final class OpenHsms {
     return hasRunHsm() || HsmCommand.isInUse() && RUN_ERROR.get() == null;
   }
 
+  /** Returns the answer that describes the HSM of the run; empty until that exists. */
+  static Map<String, String> answerOfRun() {
+    return hasRunHsm() ? OF_RUN.get() : Map.of();
+  }
+
   /** Returns whether any class loader has created the HSM of the run. */
   public static boolean hasRunHsm() {
     return OF_RUN.get() != null;

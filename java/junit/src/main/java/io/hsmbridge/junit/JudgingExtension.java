@@ -3,6 +3,7 @@ package io.hsmbridge.junit;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.LocalHsm;
 import io.hsmbridge.run.LoginMode;
+import io.hsmbridge.run.MissingLibrary;
 import io.hsmbridge.run.OpenHsms;
 import java.lang.reflect.Method;
 import java.security.NoSuchProviderException;
@@ -113,11 +114,13 @@ abstract class JudgingExtension
 
   @Override
   public void afterEach(ExtensionContext context) {
+    context.getExecutionException().ifPresent(MissingLibrary::explain);
     requireNoFindings(checkAtEnd(context), context);
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
+    context.getExecutionException().ifPresent(MissingLibrary::explain);
     requireNoFindings(checkAtEnd(context), context);
   }
 

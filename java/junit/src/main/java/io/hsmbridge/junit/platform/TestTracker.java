@@ -4,6 +4,7 @@ import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.LoginMode;
+import io.hsmbridge.run.MissingLibrary;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;
@@ -70,6 +71,14 @@ final class TestTracker implements TestExecutionListener {
     }
 
     String name = nameOf(test);
+    if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+      // No extension sees the errors of other engines, or those of a test's constructor.
+      result
+          .getThrowable()
+          .flatMap(MissingLibrary::noteFor)
+          .ifPresent(note -> Console.warn(name + " has failed. " + note));
+    }
+
     try {
       Optional<AssertionError> earlier = Optional.ofNullable(repeated.remove(test));
       result
