@@ -17,8 +17,8 @@ _OPTION = rf"(?:cka_)?(?:{'|'.join(OF_PAIRS).replace('-', '[-_]?')})\s*="
 _AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | \s++\# )"
 _LIST_GOES_ON = rf",\s*+(?!{_OPTION}|\#)"
 
-_NEXT_WORD = rf"\s++ (?! [\#,] | \Z | [^\s,=]++\s*+= | (?-i:{'|'.join(OF_PAIRS)}) (?![^\s:]) )"
-"""The name of an option does not continue a subject: its ``=`` may have been forgotten."""
+_NEXT_WORD = rf"\s++ (?! [\#,] | \Z | [^\s,=]++\s*+= | (?-i:{'|'.join(OF_PAIRS)}) (?: : | \s++(?:true|false)\b ) )"
+"""A blank continues a subject, but not before an option, even one whose ``=`` is missing."""
 
 _SUBJECT = rf"""
     "[^"]*+" {_AFTER_VALUE}

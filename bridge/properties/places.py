@@ -13,6 +13,7 @@ from bridge.properties.lines import Line, Mistake, up_to_value
 from bridge.quoting import message_line
 from bridge.text import absolute_path, file_bytes
 
+_CLASS_PATH = re.compile("^classpath:/?")
 _NOT_SEARCHED = "The rest of the class path is not searched. Move it, or write its path from the working directory."
 
 
@@ -44,7 +45,7 @@ def find_import(line: Line, name: str) -> Path:
     Raises:
         Mistake: if there is none.
     """
-    name = re.sub("^classpath:/?", "", name)
+    name = _CLASS_PATH.sub("", name)
     places = [line.file.parent / name, absolute_path(name)]
     if is_in_jar(line.file):
         places.reverse()
@@ -60,7 +61,7 @@ def find_twin(line: Line, name: str) -> NamedPath:
 
     The working directory comes first, as the only place of version 0.6.0.
     """
-    return NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / name))
+    return NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / _CLASS_PATH.sub("", name)))
 
 
 def require_twin(twin: NamedPath) -> Path:

@@ -67,8 +67,7 @@ def with_declared(
     own = []
     for label, line in properties.keys.items():
         if label in twin_labels:
-            cause = "The twin has a key with this label. Choose another label, or give the twin's pair a certificate."
-            raise line.line.error(cause, line.options.after(certificate_line(label), OF_CERTIFICATES))
+            raise _label_of_twin(label, line, of_twin)
         halves = _halves(label, line, public_keys.get(label.lower()), require_kind)
         own += [_declared(half, line, properties.default_user, is_alone=len(halves) == 1) for half in halves]
         _warn_if_short(label, line, differences)
@@ -79,6 +78,15 @@ def with_declared(
     keys = with_requested_certificates(keys, properties)
     _require_distinct_ids(keys, properties)
     return keys
+
+
+def _label_of_twin(label: str, line: KeyLine, of_twin: Sequence[PlannedKey]) -> HsmError:
+    cause = "The twin has a key with this label. Choose another label,"
+    if not any(each.key.label == label and each.key.object_class is PRIVATE for each in of_twin):
+        return line.line.error(f"{cause} or remove this line.")
+
+    example = line.options.after(certificate_line(label), OF_CERTIFICATES)
+    return line.line.error(f"{cause} or give the twin's pair a certificate.", example)
 
 
 def _halves(label: str, line: KeyLine, public_key: GivenKey | None, require_kind: KindCheck) -> list[PlannedKey]:

@@ -56,7 +56,7 @@ def _require_issuer(label: str, private: Mapping[str, PlannedKey], line: Line) -
         raise line.error(f"The issuer {shown(label)} is not the label of a pair. {advice}")
 
     if not _is_ca(private[label]):
-        cause = f"The issuer {label!r} is no CA. Give it purpose=ca, in a line key.LABEL or certificate.LABEL."
+        cause = f"The issuer {label!r} is no CA. Give it purpose=ca, in the line of its key or certificate."
         raise line.error(cause, f"{certificate_line(label)} purpose=ca")
 
 

@@ -287,6 +287,7 @@ def assert_pasted(principal, form):
         'CN=My Shop, O="Example, Inc.", C=DE',
         'CN="#1", O="Shop #1", OU="a, b"',
         'O="R+D", CN="a=b"',
+        "CN=Example private CA, OU=JWT token signer, O=Code sign",
         "EMAILADDRESS=a@b.test, SERIALNUMBER=1, CN=a, OID.2.5.4.97=VATDE-1, DC=example",
         f"CN={'long ' * 20}name",
     ],

@@ -84,9 +84,9 @@ def test_a_twin_is_found_in_the_working_directory_and_then_beside_the_file(save)
     for folder in ("both", "resources/both", "resources/beside"):
         Path(folder).mkdir()
 
-    twin = read_properties(save("twin = both, beside")).twin
+    twin = read_properties(save("twin = both, classpath:beside, beside")).twin
 
-    assert [each.path for each in twin] == [Path.cwd() / "both", Path.cwd() / "resources/beside"]
+    assert [each.path for each in twin] == [Path.cwd() / "both", *[Path.cwd() / "resources/beside"] * 2]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "latin-1"])
