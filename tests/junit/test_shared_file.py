@@ -120,6 +120,11 @@ def test_a_suite_that_lacks_the_file_is_told_how_to_share_or_create_it(without_f
     assert "src/test/resources" in message
 
 
+def test_junits_error_for_a_parameter_gets_that_cause_on_the_console(without_file):
+    assert "No ParameterResolver" in without_file.traces["Shared$Lacking.takesItsHsm"][0]
+    assert f"as a parameter, but has none. {IS_MISSING}" in without_file.errors
+
+
 def test_a_suite_that_reaches_the_developers_own_hsm_is_told_so_too(junit, tmp_path):
     home = tmp_path / "home"
     create(home, plan_of(), admin_password=b"admin-password", user="alice", password=b"her-password")

@@ -92,6 +92,11 @@ final class Shared {
     }
 
     @Test
+    void takesItsHsm(TestHsm hsm) {
+      hsm.provider();
+    }
+
+    @Test
     void asksForItsHsm() {
       TestHsm.current();
     }

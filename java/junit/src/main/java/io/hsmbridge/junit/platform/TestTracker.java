@@ -5,6 +5,7 @@ import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.MissingLibrary;
+import io.hsmbridge.run.PropertiesFile;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;
@@ -32,6 +33,10 @@ final class TestTracker implements TestExecutionListener {
       "This release of JUnit runs no @ParameterizedClass that has a @ResourceLock, as @CloudHsmTest,"
           + " @AcceptFinding and @ExpectFinding do. Use JUnit 5.14.2 or 6.0.2 or newer, or put the"
           + " annotation on the methods.";
+
+  /** JUnit's words. Without the file, no extension runs that could say more. */
+  private static final String NO_RESOLVER =
+      "No ParameterResolver registered for parameter [io.hsmbridge.testing.";
 
   private final LoginMode mode;
   private final Consumer<String> atEnd;
@@ -69,6 +74,9 @@ final class TestTracker implements TestExecutionListener {
     if (result.getThrowable().toString().contains(REFUSED_LOCKS) && reported.add(REFUSED_LOCKS)) {
       Console.warn(NEEDS_NEWER_JUNIT);
     }
+    if (lacksFile(result) && reported.add(NO_RESOLVER)) {
+      Console.warn("A test takes an HSM as a parameter, but has none. " + PropertiesFile.MISSING);
+    }
 
     String name = nameOf(test);
     if (result.getStatus() == TestExecutionResult.Status.FAILED) {
@@ -94,6 +102,11 @@ final class TestTracker implements TestExecutionListener {
       RunningTests.takeFailures(message -> reportOnce(message, message));
       RunningTests.finished(test.getUniqueId());
     }
+  }
+
+  private boolean lacksFile(TestExecutionResult result) {
+    String error = result.getThrowable().toString().replace("[final ", "[");
+    return mode == LoginMode.FIXTURE && error.contains(NO_RESOLVER);
   }
 
   /**
