@@ -274,14 +274,25 @@ def test_quarkus_stops_the_tests(take, classes):
 
 @needs("mvn")
 @pytest.mark.parametrize("junit", ["newest"], indirect=True)
-@pytest.mark.parametrize(("name", "file"), [("Plain", ""), ("Annotated", None)], ids=["file", "annotation"])
-def test_junit_fails_only_the_test_that_uses_the_jar(junit, clients, program, tmp_path, name, file):
-    libraries = [clients["signed"], program]
-    against = [*libraries, junit.classes, *jars_of("compiled")]
-    tests = compile_java([SOURCES / "program/WithSdk3.java"], tmp_path, libraries=against)
+class TestWithJUnit:
+    @pytest.fixture
+    def build(self, junit, clients, program, tmp_path):
+        libraries = [clients["signed"], program]
+        against = [*libraries, junit.classes, *jars_of("compiled")]
+        tests = compile_java([SOURCES / "program/WithSdk3.java"], tmp_path / "tests", libraries=against)
+        return replace(junit, jars=[*junit.jars, *libraries, tests], project=tmp_path)
 
-    run = replace(junit, jars=[*junit.jars, *libraries, tests]).run(f"WithSdk3${name}", file=file)
+    @pytest.mark.parametrize(("name", "file"), [("Plain", ""), ("Annotated", None)], ids=["file", "annotation"])
+    def test_only_the_test_that_uses_the_jar_fails(self, build, name, file):
+        run = build.run("WithSdk3$OnlyModern", f"WithSdk3${name}", file=file)
 
-    assert run.marks(f"WithSdk3${name}.") == {"modern": ".", "legacy": "F"}
-    assert REFUSED in run.traces[f"WithSdk3${name}.legacy"][0]
-    assert not (junit.project / "dialled").exists()
+        assert run.marks("WithSdk3$OnlyModern.") == {"modern": "."}
+        assert run.marks(f"WithSdk3${name}.") == {"modern": ".", "legacy": "F"}
+        assert REFUSED in run.traces[f"WithSdk3${name}.legacy"][0]
+        assert not (build.project / "dialled").exists()
+
+    def test_without_the_file_a_use_before_the_first_annotation_runs_and_stops_that(self, build):
+        run = build.run("WithSdk3$Plain", "WithSdk3$Annotated")
+
+        assert run.marks("WithSdk3$Plain.") == {"modern": ".", "legacy": "."}
+        assert "an earlier test has used it" in str(run.failures())

@@ -1,3 +1,4 @@
+import com.cavium.cfm2.CFM2Exception;
 import io.hsmbridge.junit.CloudHsmTest;
 import org.junit.jupiter.api.Test;
 
@@ -18,4 +19,11 @@ class WithSdk3 {
 
   @CloudHsmTest
   static class Annotated extends Plain {}
+
+  static class OnlyModern {
+    @Test
+    void modern() throws CFM2Exception {
+      Application.start(false);
+    }
+  }
 }
