@@ -148,7 +148,7 @@ def test_each_encoding_with_the_line_ends_of_windows(save, encoding):
         ("label.a.p12:b = c", "label.a.p12:b=c"),
         ("import.test/new keys.p12 = a", "import.test/new keys.p12=a"),
         ("import.classpath:test/new keys.p12 = a", "import.classpath:test/new keys.p12=a"),
-        ("twin = /work/a", r"twin = \\work\\a"),
+        ("twin = /data/a", r"twin = \\data\\a"),
         ("keystore =", "keystore = true"),
         ("certificate.* =", "certificate.* = true"),
         ("keystore = target/new.p12", r'keyStore = "target\new.p12" # for Jetty'),
