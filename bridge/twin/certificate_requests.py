@@ -53,9 +53,12 @@ def with_requested_certificates(keys: Sequence[PlannedKey], properties: Properti
         request = by_pair.get(each.pair)
         if request and request.key_id is not None:
             each = each.with_id(request.key_id)
-        if label in properties.keys and each.key.object_class is PRIVATE:
+
+        # A twin may have a copy of a private key without a label, which no keystore could show.
+        may_have_one = each.key.object_class is PRIVATE and bool(label)
+        if may_have_one and label in properties.keys:
             lines[label] = properties.keys[label].line
-        if request and each.key.object_class is PRIVATE:
+        if may_have_one and request:
             own = each.certificate or DEFAULT_OPTIONS
             each = replace(each, certificate=own.updated(request.certificate))
             # An error belongs to the line that names the issuer.

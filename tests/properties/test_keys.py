@@ -1,5 +1,6 @@
 """Declared and imported keys, with their certificates. OpenSSL checks the files."""
 
+import json
 import shutil
 from pathlib import Path
 
@@ -100,6 +101,15 @@ def test_a_twins_pairs_get_certificates_and_keep_productions_ids(save):
 
     assert (len(ids["a"]), ids["b"], ids["c"], ids["d"]) == (8, b"\7", b"", b"\x09")
     assert "`certificate.LABEL = id=0x01` for each: 'c'." in hsm.twin_summary
+
+
+def test_a_twins_copy_of_a_key_without_a_label_gets_no_certificate(save):
+    key = {"class": "private-key", "key-type": "rsa", "modulus-size-bits": 2048, "modulus": "0x" + "c1" * 256}
+    listed = [{"attributes": {**key, "label": label}} for label in ("a", "")]
+    Path("keys.json").write_text(json.dumps({"matched_keys": listed}))
+
+    with TemporaryHsm(properties=save("twin = keys.json\ncertificate.a =")) as hsm:
+        assert sorted(each.label for each in hsm.session.certificates()) == ["", "a"]  # the first is the test CA
 
 
 def test_a_certificates_line_adds_to_a_declared_pair(save):
