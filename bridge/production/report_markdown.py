@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
-from bridge.production.report_formats import (
+from bridge.production.report_words import (
     BLIND_SPOTS,
     CLUES,
     FAILURES,

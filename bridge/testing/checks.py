@@ -12,7 +12,7 @@ from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.declarations import Reasons
 from bridge.production.judge import FailOn, Finding, judge
-from bridge.production.report_formats import failure_lines
+from bridge.production.report_text import failure_lines
 from bridge.quoting import printable
 from bridge.testing.failure_clues import failure_clues
 

@@ -12,7 +12,7 @@ from bridge.engine.findings.rules.libraries import has_line_of_team
 from bridge.engine.findings.rules.table import MAY_EXPLAIN_FAILURES
 from bridge.production.clues import KINDS, clues_of, telling_by_place
 from bridge.production.judge import judge
-from bridge.production.report_formats import use_sentence
+from bridge.production.report_words import use_sentence
 from bridge.quoting import printable
 
 _HEADING = "What the HSM saw. It may or may not be the cause of this failure."

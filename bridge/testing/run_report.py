@@ -26,7 +26,8 @@ from bridge.production.report_file import (
     still_valid,
     update_report_file,
 )
-from bridge.production.report_formats import VERBOSE, Spelling, lines
+from bridge.production.report_text import VERBOSE, lines
+from bridge.production.report_words import Spelling
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 PYTEST = "pytest"

@@ -12,8 +12,8 @@ from bridge.engine.mechanisms.parameters import Eddsa, Gcm, Oaep, RsaAesKeyWrap
 from bridge.engine.operations.session_rules import SessionRules
 from bridge.production.collection import collect
 from bridge.production.report import report_of
-from bridge.production.report_formats import lines
 from bridge.production.report_markdown import markdown_lines
+from bridge.production.report_text import lines
 from support.engine.samples import new_aes, new_pair
 from support.users import log_in
 

@@ -15,8 +15,8 @@ from bridge.engine.operations.doors import Door
 from bridge.engine.operations.session_rules import SessionRules
 from bridge.production.collection import collect
 from bridge.production.report import report_of
-from bridge.production.report_formats import lines
 from bridge.production.report_markdown import markdown_lines
+from bridge.production.report_text import lines
 from bridge.store.home.stored_counts import StoredCounts, read_uses, take_uses
 from bridge.testing.failure_clues import ClueLog
 from support.engine.samples import new_aes

@@ -8,7 +8,7 @@ from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
 from bridge.production.declarations import Declarations
 from bridge.production.judge import REPEATS, judge
 from bridge.production.report import report_of
-from bridge.production.report_formats import lines
+from bridge.production.report_text import lines
 
 
 def seen(name, detail="", place="", **counts):

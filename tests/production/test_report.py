@@ -19,7 +19,8 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import HsmType
 from bridge.production.collection import collect
 from bridge.production.report import report_of
-from bridge.production.report_formats import VERDICTS, lines
+from bridge.production.report_text import lines
+from bridge.production.report_words import VERDICTS
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.stored_counts import StoredCounts, clear_uses, read_uses
 from support import forking

@@ -11,7 +11,7 @@ from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FINDINGS
 from bridge.production.collection import record_twin
 from bridge.production.report import report_of
-from bridge.production.report_formats import lines
+from bridge.production.report_text import lines
 from bridge.store.home.stored_counts import StoredCounts
 from support.cli.command import ADMIN, ALICE, answer, run
 

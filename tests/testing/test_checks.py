@@ -15,7 +15,7 @@ from bridge.engine.operations.doors import Door
 from bridge.production.declarations import Declarations, checked_reasons
 from bridge.production.judge import REPEATS, SESSION_KEYS, FailOn
 from bridge.production.report_file import observations_as_json
-from bridge.production.report_formats import lines
+from bridge.production.report_text import lines
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
-from bridge.production.report_formats import lines
+from bridge.production.report_text import lines
 from bridge.testing.hsm import TemporaryHsm
 from support.engine.samples import new_aes, refused
 

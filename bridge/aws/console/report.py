@@ -14,7 +14,7 @@ from bridge.production.clues import Clue
 from bridge.production.collection import collect, folders_of
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS
 from bridge.production.report import Report, report_of
-from bridge.production.report_formats import (
+from bridge.production.report_words import (
     BLIND_SPOTS,
     CLUES,
     FAILURES,

@@ -23,9 +23,9 @@ from bridge.production.collection import collect, folders_of
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
 from bridge.production.report_file import MAX_RATE, Part, ReportFile, read_report_file, still_valid, update_report_file
-from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
+from bridge.production.report_text import VERBOSE, lines
 from bridge.quoting import for_shell, printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home

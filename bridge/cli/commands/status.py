@@ -25,7 +25,7 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
 from bridge.production.collection import collect, folders_of
 from bridge.production.report import report_of
-from bridge.production.report_formats import headline
+from bridge.production.report_words import headline
 from bridge.quoting import printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.server.metrics import Requests, Scalar, Snapshot
