@@ -120,7 +120,9 @@ class KeyCalls(Calls):
         """Note a new key as the program's, with the uses that AWS's library would deny it; return its handle."""
         attributes = self._session.attributes(key)
         self._keys.handles.add(key)
-        if not attributes[Attribute.TOKEN]:
+        if attributes[Attribute.TOKEN]:
+            self._note(Request.PERSISTENT_KEY, key, _FUNCTIONS[call])
+        else:
             self._state(session).keys.add(key)
             self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
 

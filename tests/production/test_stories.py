@@ -173,6 +173,8 @@ def run_in_c(program, step):
             program.find({A.LABEL: label.encode()})
             new = program.generate_key(M.AES_KEY_GEN, {A.LABEL: label.encode(), A.VALUE_LEN: 32, A.ENCRYPT: True})
             program.encrypt(new, M.AES_ECB, bytes(16))
+        case ["persistent", label]:
+            program.generate_key(M.AES_KEY_GEN, {A.LABEL: label.encode(), A.VALUE_LEN: 32, A.TOKEN: True})
         case ["rsa", bits]:
             program.generate_key_pair(M.RSA_PKCS_KEY_PAIR_GEN, {**RSA, A.MODULUS_BITS: int(bits)}, {})
         case ["destroy", label]:
@@ -293,6 +295,9 @@ def test_what_the_engine_observes_gets_its_line_in_java(daemon, java, story):
         ("java", "!open-oaep-of-the-jdk", "oaep-of-the-jdk", "(Stories.java:"),
         ("hosted_java", "!open-oaep-of-the-jdk", "oaep-of-the-jdk", "(Stories.java:"),
         ("c", "find-or-create master", "data-under-session-key", "C_GenerateKey"),
+        ("java", "persistent orders, persistent orders", "label-in-use", "(Stories.java:"),
+        ("hosted_java", "persistent cards, persistent cards", "label-in-use", "(Stories.java:"),
+        ("c", "persistent mails, persistent mails", "label-in-use", "C_GenerateKey"),
     ],
 )
 def test_a_note_about_data_has_its_place_and_leaves_the_verdict(request, daemon, client, story, name, where):

@@ -31,7 +31,7 @@ INPUT = "input"
 """The name for the maximum of bytes in one operation. The detail is the algorithm, and after a space its limit."""
 
 REPETITIONS = "repetitions"
-"""The name for the maximum of times that a Java or C program has done one operation, in one round."""
+"""The name for the maximum of times that a team's Java or C program has done one operation, in one round."""
 
 LOST = "lost-observations"
 """The finding for observations that had no room."""
@@ -55,7 +55,9 @@ class Outcome(StrEnum):
     STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
     USED = "used"  # The HSM has worked with a key that the program had looked up.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
-    WITHDRAWN = "withdrawn"  # The program has logged in after all. A jar up to 0.5.0 means a fallback or a read IV.
+    # The program has logged in after all, or a use has been counted again with its place. A jar up to 0.5.0 means a
+    # fallback or a read IV.
+    WITHDRAWN = "withdrawn"
 
     # The next three are about a call path that makes a request, such as a search. The detail names the path.
     REPEATED = "repeated"  # The path has made its request again, and an operation has followed.

@@ -10,10 +10,15 @@ from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.clues import Lookups
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
 from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
+from bridge.engine.findings.labels_in_use import LabelsInUse
 from bridge.engine.findings.missing_keys import MissingKeys
 from bridge.engine.findings.observations import ObservationCounts
+from bridge.engine.findings.rules.rule import JDK_TOOLS
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
+
+_TOOLS = JDK_TOOLS | {"openssl", "p11tool", "pkcs11-tool"}
+"""Their users have no code that a test could repeat."""
 
 
 class Request(StrEnum):
@@ -26,6 +31,7 @@ class Request(StrEnum):
     FOUND_NO_KEY = "found-no-key"
     ATTRIBUTES = "attributes"
     SESSION_KEY = "session-key"
+    PERSISTENT_KEY = "persistent-key"
     ABANDONED_KEY = "abandoned-key"  # the client is about to destroy a session key that the program has left behind
     ALGORITHM = "algorithm"  # the program uses an algorithm; the subject is its family
     REFUSAL = "refusal"  # the thread's last call has failed, at this place
@@ -50,11 +56,11 @@ class Program(Locking):
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
-    def __init__(self, observations: ObservationCounts, *, notes_requests: bool = False) -> None:
+    def __init__(self, observations: ObservationCounts, *, counts_repetitions: bool = False) -> None:
         self.observations = observations
         self.missing_keys = MissingKeys(observations)
         self.lookups = Lookups(observations)
-        self._notes_requests = notes_requests
+        self._counts_repetitions = counts_repetitions
         self.operations = 0
         self.is_watched = False
         self._begin(observations.round())
@@ -69,9 +75,10 @@ class Program(Locking):
         self.lookups.begin_round()
         self.fallbacks = Fallbacks(self.observations)
         self.repeats = Repeats(self.observations)
-        self.repetitions = Repetitions(self.observations, is_counting=self._notes_requests)
+        self.repetitions = Repetitions(self.observations, is_counting=self._counts_repetitions)
         self.causes = Recent[int, str]()
         self.session_keys = SessionKeys(self.observations)
+        self.labels_in_use = LabelsInUse(self.observations)
 
     def __enter__(self) -> Self:
         counting_round = self.observations.round()
@@ -127,6 +134,8 @@ class Programs(Locking):
         """Return the program that its client calls so; without a name, a new one."""
         if name is None:
             return Program(observations)
+
+        is_tool = name.partition(" ")[2] in _TOOLS
         with self._lock:
-            program = self._programs.get((name, observations)) or Program(observations, notes_requests=True)
+            program = self._programs.get((name, observations)) or Program(observations, counts_repetitions=not is_tool)
             return self._programs.keep((name, observations), program)

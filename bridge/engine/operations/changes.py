@@ -11,6 +11,7 @@ from bridge.engine.model.quorum import Approval, Service
 from bridge.engine.model.templates import change
 from bridge.engine.operations.approvals import approve
 from bridge.engine.operations.context import Part
+from bridge.engine.operations.key_names import record_reused_labels
 from bridge.engine.operations.marks import operation
 from bridge.engine.operations.new_keys import put_keys, require_free_label
 
@@ -54,7 +55,11 @@ class KeyChanges(Part):
                     require_owner(obj, user)
                     attributes = change(obj, template, fixed=self._hsm.profile.fixed_on(obj.key_type))
                     approve(self._context, transaction, approval, Service.KEY_MANAGEMENT, obj)
-                transaction.put(replace(obj, attributes=attributes))
+
+                changed = replace(obj, attributes=attributes)
+                if changed.label != obj.label:
+                    record_reused_labels(self._context, [changed])
+                transaction.put(changed)
 
     def _change_session_key(self, own: HsmObject, template: Attributes, entry: Entry) -> None:
         session = self._context.session

@@ -15,7 +15,7 @@ from bridge.engine.model.profiles import FIPS_KEY_BANS, Mode, Profile
 from bridge.engine.model.templates import Provenance, complete
 from bridge.engine.model.users import Role
 from bridge.engine.operations.context import Context
-from bridge.engine.operations.key_ids import record_reused_ids
+from bridge.engine.operations.key_names import record_reused_ids, record_reused_labels
 from bridge.engine.operations.observer import finding_of_kind
 from bridge.engine.state.session import not_logged_in
 from bridge.engine.state.storage import Transaction
@@ -145,6 +145,9 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     users = crypto_users(context)
     for obj in objects:
         _require_users(obj, users)
+
+    record_reused_labels(context, objects)
+    for obj in objects:
         transaction.put(obj)
 
 

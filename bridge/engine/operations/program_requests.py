@@ -103,7 +103,7 @@ class ProgramRequests(Part):
         """Note a request of the program, also one that its client answered from a cache. Most need a login to count.
 
         Args:
-            subject: the handle of a new session key, or of a key that a search has found. Otherwise a number that is no
+            subject: the handle of a new key, or of a key that a search has found. Otherwise a number that is no
                 handle, and equal for requests about the same thing.
             path: see :mod:`bridge.engine.findings.habits`; with 0, the request is no part of a habit.
         """
@@ -137,6 +137,8 @@ class ProgramRequests(Part):
                     program.fallbacks.messages.keep(CALLER.thread, subject)
                 case Request.ABANDONED_KEY:
                     program.session_keys.ended(subject, by_program=False)
+                case Request.PERSISTENT_KEY:
+                    program.labels_in_use.locate(subject, place)
                 case Request.SESSION_KEY if context.session.get(subject) is not None:
                     program.missing_keys.locate(subject, place)
                     if path:

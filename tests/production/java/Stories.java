@@ -106,6 +106,12 @@ public final class Stories {
         cipher.init(Cipher.ENCRYPT_MODE, generator.generateKey());
         cipher.doFinal(new byte[16]);
       }
+      case "persistent" -> {
+        KeyGenerator generator = KeyGenerator.getInstance("AES", hsm);
+        var label = new KeyAttributesMapBuilder().put(KeyAttribute.LABEL, step[1]);
+        generator.init(label.put(KeyAttribute.SIZE, 256).put(KeyAttribute.TOKEN, true).build());
+        generator.generateKey();
+      }
       case "rsa" -> KeyPairGenerator.getInstance("RSA", hsm).initialize(Integer.parseInt(step[1]));
       case "destroy" -> ((SecretKey) keys.getKey(step[1], null)).destroy();
       default -> runOnlyInJava(step);

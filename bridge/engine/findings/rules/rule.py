@@ -38,6 +38,7 @@ class FindingRule(NamedTuple):
 
     Attributes:
         use: the program's action.
+        brief: for a finding that can leave the verdict as it is, the one sentence that a short report has.
         source: the address of the page that says or shows what AWS does; empty if there is none.
         fact: a conformance check that tries it on a real cluster; empty if there is none.
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
@@ -61,6 +62,7 @@ class FindingRule(NamedTuple):
     remedies: Mapping[str, str] = MappingProxyType({})
     in_tools: str = ""
     sources: Mapping[str, str] = MappingProxyType({})
+    brief: str = ""
 
     def source_for(self, details: Iterable[str]) -> str:
         """Return the page that fits all these details, or else the general one."""

@@ -49,6 +49,9 @@ ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", 
 ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-keys", "test-login", "clock"})
 """The rules that describe how a test was prepared. The report's text only names them, unless it is asked for more."""
 
+ABOUT_PRIVATE_KEYS = frozenset({"certificate-storage-off", "key-without-certificate"})
+"""The notes that come from listing a keystore, and mean nothing to a program that works only with secret keys."""
+
 ABOUT_FAILED_CALLS = frozenset({"key-in-other-provider", "missing-service"})
 """The notes about calls that fail outside the provider, so that their places are in no list of failures."""
 

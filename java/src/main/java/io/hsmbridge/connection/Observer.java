@@ -277,6 +277,11 @@ public final class Observer {
     note("session-key", handle, site);
   }
 
+  /** Notes where the program has made a persistent key, in case its label exists already. */
+  public void madePersistentKey(long handle, CallSite site) {
+    tell(engine -> engine.noteRequest("persistent-key", handle, 0, site.place()));
+  }
+
   /**
    * Notes where the HSM has just made an IV. Returns what to run when the program has read it, or
    * will never get the result that it belongs to.

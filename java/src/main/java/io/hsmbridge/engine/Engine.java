@@ -1,5 +1,6 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.quorum.Approval;
@@ -35,7 +36,8 @@ public abstract class Engine {
    * Names this process for the report. It is not random, because a random source could load this
    * provider.
    */
-  private static final String PROGRAM = ProcessHandle.current().pid() + "-" + System.nanoTime();
+  private static final String PROGRAM =
+      (ProcessHandle.current().pid() + "-" + System.nanoTime() + " " + JdkTools.NAME).strip();
 
   /** The options of a session that say how this provider reports what its program does. */
   public static final Map<String, Object> OBSERVING =

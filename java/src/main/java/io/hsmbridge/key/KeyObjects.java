@@ -59,6 +59,8 @@ public final class KeyObjects {
     Map<String, Object> attributes = connection.engine().attributes(handle);
     if (Boolean.FALSE.equals(attributes.get(Attributes.TOKEN))) {
       connection.observer().madeSessionKey(handle, site);
+    } else {
+      connection.observer().madePersistentKey(handle, site);
     }
     return attributes;
   }

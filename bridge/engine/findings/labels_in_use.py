@@ -1,0 +1,28 @@
+"""Observe the persistent keys that a program gives the label of another key. Not thread-safe."""
+
+from __future__ import annotations
+
+from bridge.engine.findings.callers import Recent
+from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+
+_FINDING = "label-in-use"
+
+
+class LabelsInUse:
+    """Counts each such key at once, and again with its place if the program's client knows one."""
+
+    def __init__(self, observations: ObservationCounts) -> None:
+        self._observations = observations
+        self._without_place = Recent[int, None]()
+
+    def given(self, handle: int) -> None:
+        """Observe that a key has got a label that exists."""
+        self._observations.add(Observation(_FINDING))
+        self._without_place.keep(handle, None)
+
+    def locate(self, handle: int, place: str) -> None:
+        """Note where the program has made a persistent key, of any label."""
+        if handle in self._without_place:
+            del self._without_place[handle]
+            self._observations.add(Observation(_FINDING, "", place))
+            self._observations.add(Observation(_FINDING, outcome=Outcome.WITHDRAWN))
