@@ -80,14 +80,18 @@ class ObjectCalls(KeyCalls):
             return self._session.put_certificate(certificate)
 
     def _use_certificates(self, use: str) -> None:
-        """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs.
+        """Record a read or a write of certificates; see :meth:`_keep_certificate_rate`."""
+        self._session.record_finding("certificates")
+        self._keep_certificate_rate(use)
+
+    def _keep_certificate_rate(self, use: str) -> None:
+        """Record it if a read or a write of certificates exceeds the rate of real HSMs.
 
         Where the limits apply, it waits and tries again, as AWS's library does.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the last try exceeds the rate too.
         """
-        self._session.record_finding("certificates")
         rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
         load = self._home / f"rate-certificates-{use}"
         if try_add_load(load, time.time(), rate):
@@ -220,9 +224,10 @@ class ObjectCalls(KeyCalls):
         found = []
         if self._stores_certificates:
             found = [each.handle for each in self._session.certificates() if certificates.matches(each, wanted)]
-        # With `standard` alone, a tool that looks for certificates and finds none needs no storage.
-        if found or (self._stores_certificates and not self._standard and certificates.is_certificate(wanted)):
+        if found:
             self._use_certificates("read")
+        elif self._stores_certificates and not self._standard and certificates.is_certificate(wanted):
+            self._keep_certificate_rate("read")  # a program that finds none needs no storage
 
         if self._session.logged_in and not certificates.is_certificate(wanted):
             keys = self._find_keys(wanted)
