@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import TypedDict
 
 from bridge.engine.findings.observations import DRILL, FAILED, INPUT, REPETITIONS, Observation, Outcome
-from bridge.production.judge import REPEATS, SESSION_KEYS, WITH_KEYS
+from bridge.production.judge import REPEATS, SESSION_KEYS
 
 
 class FailedCall(TypedDict):
@@ -46,8 +46,13 @@ def blind_spots_of(observations: Mapping[Observation, int]) -> BlindSpots:
         "failures": _failures(observations),
         "largest-inputs": _largest_inputs(observations),
         "too-few-repeats": repeats if 0 < repeats < max(REPEATS, SESSION_KEYS) else None,
-        "no-drill": DRILL not in names and not names.isdisjoint(WITH_KEYS),
+        "no-drill": DRILL not in names and repeats > 0,  # commands and tools cannot be drilled
     }
+
+
+def is_of_pkcs11(call: str) -> bool:
+    """Return whether a call is one of PKCS#11, whose module knows no line of code, but only the name of its process."""
+    return call.startswith("C_")
 
 
 def _failures(observations: Mapping[Observation, int]) -> list[FailedCall]:

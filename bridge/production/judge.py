@@ -45,18 +45,11 @@ _LIBRARIES = (
 )
 """A team cannot keep these from reading the attributes of a key."""
 
-SECTIONS = {
-    "refused": "AWS refuses",
-    "may-be-refused": "AWS may refuse",
-    "limits": "Above AWS's limits",
-    "habits": "Habits that stop production",
-    "not-recorded": "Cannot be judged",
-    "needs": "Production needs",
-    "notes": "Notes on other differences from AWS",
-}
+SECTIONS = ("refused", "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
+"""The keys of the report's JSON. Lost data are in ``habits``, where released programs look for them."""
 
 HANDLED = "handled"
-SETTLED_SECTIONS = {HANDLED: "Refusals that the program has handled", EXPECTED: "Expected", ACCEPTED: "Accepted"}
+SETTLED_SECTIONS = (HANDLED, EXPECTED, ACCEPTED)
 
 WITH_KEYS = frozenset(
     {"generate", "import", "destroy", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive", "clear-keys"}

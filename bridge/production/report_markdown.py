@@ -5,33 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.production import report_words as words
+from bridge.production.judge import SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
-from bridge.production.report_words import (
-    BLIND_SPOTS,
-    CLUES,
-    FAILURES,
-    MAX_FAILURES,
-    coverage,
-    describe_clue,
-    describe_failure,
-    doubt,
-    headline,
-    how_to_expect,
-    messages_of,
-    needed_cluster,
-    not_shown,
-    rate_sentence,
-    shown_clues,
-    shown_findings,
-    telling_notes,
-    why_settled,
-)
+from bridge.production.report_words import MAX_FAILURES, MAX_SHOWN
 from bridge.quoting import printable, shorten
 
-_MAX_SHOWN = 3
-_MAX_SETTLED = 50
-_ONLY_NAMED = ("needs", "notes")
+_MAX_IN_GROUP = 50
 
 
 def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") -> Iterator[str]:
@@ -39,97 +20,77 @@ def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") 
     if warning:
         yield from ("### hsmbridge: This report is outdated.", "", _code(warning))
     else:
-        yield f"### hsmbridge: {headline(report)}"
-        if sentence := doubt(report):
+        yield f"### hsmbridge: {words.headline(report)}"
+        if sentence := words.doubt(report):
             yield from ("", sentence)
 
-    shown = shown_findings(report, verbose=verbose)
-    telling = telling_notes(report) if report["verdict"] == "empty" or report["blind-spots"]["failures"] else []
-    named: list[str] = []
-    for section, title in SECTIONS.items():
-        described = [each for each in shown[section] if verbose or section not in _ONLY_NAMED or each in telling]
-        named += [each["row"] for each in shown[section] if each not in described]
-        if described:
-            yield from ("", f"#### {title}", "")
-        for finding in described:
-            yield from _finding(finding)
+    for heading, findings in words.groups(report, verbose=verbose):
+        yield from ("", f"#### {heading}", "")
+        for finding in findings[:_MAX_IN_GROUP]:
+            yield from _finding(finding, is_explained=verbose or words.needs_explaining(finding, report))
+        if len(findings) > _MAX_IN_GROUP:
+            yield f"- and {len(findings) - _MAX_IN_GROUP} more"
 
-    for section, title in SETTLED_SECTIONS.items():
-        yield from _settled(title, report[section])
     yield from _blind_spots(report, verbose)
-    if report["verdict"] != "empty":
-        yield from ("", " ".join(_closing_sentences(report, named)))
+    if report["verdict"] != "empty" and (closing := " ".join(_closing_sentences(report, verbose))):
+        yield from ("", closing)
     if "written" in report:
         yield from ("", f"Written at {report['written']} by {_code(report['run'])}.")
 
 
-def _finding(finding: Finding) -> Iterator[str]:
-    details = ""
-    if finding["details"]:
-        details = f": {_first_few(finding['details'])}"
-    evidence = finding["evidence"]
-    if finding["source"]:
-        evidence = f"[{evidence}]({finding['source']})"
+def _finding(finding: Finding, *, is_explained: bool) -> Iterator[str]:
+    name = f"**{finding['row']}**"
+    details = f" ({_first_few(finding['details'])})" if finding["details"] else ""
+    places = _first_few(finding["places"])
 
-    yield f"- **{finding['row']}**: The program {finding['use']}{details}. AWS: {finding['at-aws']} ({evidence})."
-    yield f"  - {finding['remedy']}."
-    yield from _places(finding)
-    if finding["refusals"]:
-        yield f"  - {how_to_expect(finding)}"
-
-
-def _settled(title: str, findings: Sequence[Finding]) -> Iterator[str]:
-    if findings:
-        yield from ("", f"#### {title}", "")
-    for finding in findings[:_MAX_SETTLED]:
-        yield f"- **{finding['row']}**: {_code(why_settled(finding))}"
-        yield from _places(finding)
-    if len(findings) > _MAX_SETTLED:
-        yield f"- and {len(findings) - _MAX_SETTLED} more"
+    if finding["section"] in SETTLED_SECTIONS:
+        yield f"- {name}: {_code(words.brief(finding))}"
+        yield from [f"  - At {places}"] if places else []
+    elif is_explained:
+        yield f"- {name}: The program {finding['use']}{details}. {words.aws_sentence(finding)}"
+        yield from [f"  - At {places}"] if places else []
+        yield f"  - {finding['remedy']}."
+        yield from [f"  - {words.how_to_expect(finding)}"] if finding["refusals"] else []
+        yield from [f"  - [{words.how_we_know(finding)}]({finding['source']})."] if finding["source"] else []
+    else:
+        at = f", at {places}" if places else ""
+        yield f"- {name}: {FINDINGS[finding['row']].brief}{details}{at}."
 
 
 def _blind_spots(report: Report, verbose: bool) -> Iterator[str]:
     if failures := report["blind-spots"]["failures"]:
         shown = failures if verbose else failures[:MAX_FAILURES]
-        yield from ("", f"#### {FAILURES}", "")
+        yield from ("", f"#### {words.FAILURES}", "")
         for each in shown:
-            yield f"- {_code(describe_failure(each))}"
-            yield from (f"  - {_code(message)}" for message in messages_of(each, report))
+            yield f"- {_code(words.describe_failure(each))}"
+            yield from (f"  - {_code(message)}" for message in words.messages_of(each, report))
         if len(failures) > len(shown):
             yield f"- and {len(failures) - len(shown)} more"
 
-    if clues := shown_clues(report, verbose=verbose):
-        yield from ("", f"#### {CLUES}", "")
+    if clues := words.shown_clues(report, verbose=verbose):
+        yield from ("", f"#### {words.CLUES}", "")
         for clue in clues if verbose else clues[:MAX_FAILURES]:
-            yield f"- {_code(describe_clue(clue))}"
+            yield f"- {_code(words.describe_clue(clue))}"
             yield from [f"  - At {_code(clue['place'])}"] if clue["place"] else []
 
-    if phrases := list(not_shown(report)):
-        yield from ("", f"#### {BLIND_SPOTS}", "")
-        yield from (f"- {printable(phrase)}" for phrase in phrases)
+    if spots := list(words.not_shown(report)):
+        yield from ("", f"#### {words.BLIND_SPOTS}", "")
+        yield from (f"- {printable(spot.phrase)}. {spot.advice}." for spot in spots)
 
 
-def _places(finding: Finding) -> Iterator[str]:
-    if finding["places"]:
-        yield f"  - At {_first_few(finding['places'])}"
-
-
-def _closing_sentences(report: Report, named: Sequence[str]) -> Iterator[str]:
-    if report["verdict"] == "passes":
-        yield printable(coverage(report))
-    yield f"Production needs {needed_cluster(report)}."
-    if report["rate"] is not None:
-        yield rate_sentence(report)
-    if named:
-        yield f"Other findings: {', '.join(named)}."
-    if report["deprecated"]:
-        yield f"Deprecated at AWS: {', '.join(each['row'] for each in report['deprecated'])}."
+def _closing_sentences(report: Report, verbose: bool) -> Iterator[str]:
+    if report["verdict"] == "passes" and (coverage := words.coverage(report)):
+        yield printable(coverage)
+    if cluster := words.cluster_sentences(report):
+        yield cluster
+    if deprecated := words.deprecated(report, verbose=verbose):
+        yield f"{words.DEPRECATED}: {', '.join(each['row'] for each in deprecated)}."
 
 
 def _first_few(texts: Sequence[str]) -> str:
-    listed = ", ".join(map(_code, texts[:_MAX_SHOWN]))
-    if len(texts) > _MAX_SHOWN:
-        return f"{listed} and {len(texts) - _MAX_SHOWN} more"
+    listed = ", ".join(map(_code, texts[:MAX_SHOWN]))
+    if len(texts) > MAX_SHOWN:
+        return f"{listed} and {len(texts) - MAX_SHOWN} more"
     return listed
 
 

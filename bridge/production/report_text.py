@@ -5,57 +5,43 @@ from __future__ import annotations
 import textwrap
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
 
-from bridge.engine.findings.rules.table import (
-    ABOUT_FAILED_CALLS,
-    ABOUT_THE_SET_UP,
-)
-from bridge.production.clues import Clue
-from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
+from bridge.engine.findings.rules.rule import Evidence
+from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_SET_UP
+from bridge.production import report_words as words
+from bridge.production.judge import SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
-from bridge.production.report_words import (
-    BLIND_SPOTS,
-    CLUES,
-    FAILURES,
-    MAX_FAILURES,
-    MAX_SHOWN,
-    OF_COMMAND,
-    VERDICTS,
-    Spelling,
-    coverage,
-    describe_clue,
-    describe_failure,
-    doubt,
-    first_few,
-    headline,
-    how_to_expect,
-    is_inferred_note,
-    messages_of,
-    needed_cluster,
-    not_shown,
-    number_of_hsms,
-    rate_sentence,
-    shown_clues,
-    shown_findings,
-    use_sentence,
-    why_settled,
-)
+from bridge.production.report_words import MAX_FAILURES, MAX_SHOWN, OF_COMMAND, VERDICTS, Spelling
 from bridge.production.sizing import SOURCE
 from bridge.quoting import printable
 
 VERBOSE = "HSMBRIDGE_REPORT_VERBOSE"
+
+_NOTHING_HAS_RUN = "  Either no program has run, or it has ended before it used a key of this HSM."
+
 _MAX_KINDS = 4
+_ROUTINE = ("login", "find")
+"""Every program does these, so they would hide its work in a short list."""
+
+_SPEEDS = {
+    Evidence.DOCUMENTED: "by the speed that AWS publishes",
+    Evidence.INFERRED: "by a speed that we infer",
+}
 
 
 def lines(
     report: Report, *, verbose: bool = False, spelling: Spelling = OF_COMMAND, explained: Collection[str] = ()
 ) -> Iterator[str]:
-    """Return the report as lines of text: at most ten if the program has no finding or failure, unless ``verbose``.
+    """Return the report as lines of text.
+
+    Unless ``verbose``, a pass with three notes has at most fourteen, apart from calls that failed or were refused, and
+    accepted findings.
 
     Args:
         explained: the findings whose remedy the reader has seen in a failed test.
     """
-    return map(printable, _lines(report, verbose, spelling, explained))
+    return map(printable, _Text(report, verbose, spelling, explained).lines())
 
 
 def failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
@@ -63,25 +49,16 @@ def failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
     return map(printable, _failure_lines(findings, test))
 
 
-def _failure_summary(findings: Sequence[Finding]) -> str:
-    first, *others = findings
-    summary = f"{VERDICTS[first['verdict']]} The program {first['use']} ({first['row']})."
-    if others:
-        names = [finding["row"] for finding in others]
-        summary += f" Also: {first_few(names)}."
-    return summary
-
-
 def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
     yield _failure_summary(findings)
 
     for finding in findings:
         yield ""
-        yield f"{finding['row']} ({SECTIONS[finding['section']]})"
-        yield f"  {use_sentence(finding)}"
-        yield f"  AWS: {finding['at-aws']}."
+        yield f"{finding['row']} ({words.heading_of(finding)})"
+        yield f"  {words.use_sentence(finding)}"
+        yield f"  {words.aws_sentence(finding)}"
         yield f"  Remedy: {finding['remedy']}."
-        yield f"  Source: {finding['source'] or 'none'} ({finding['evidence']})"
+        yield from (f"  {line}" for line in _source_lines(finding))
 
         # Not "at": IDEs and Surefire take such a line of a message for a frame of the stack trace.
         places = finding["places"] or [test]
@@ -90,164 +67,226 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
             yield f"  There are {len(places) - MAX_SHOWN} more places."
 
 
-def _lines(report: Report, verbose: bool, spelling: Spelling, explained: Collection[str]) -> Iterator[str]:
-    yield f"hsmbridge: {headline(report)}"
+def _failure_summary(findings: Sequence[Finding]) -> str:
+    first, *others = findings
+    summary = f"{VERDICTS[first['verdict']]} The program {first['use']} ({first['row']})."
+    if others:
+        names = [finding["row"] for finding in others]
+        summary += f" Also: {words.first_few(names)}."
+    return summary
 
-    if sentence := doubt(report):
-        yield f"  {sentence}"
-    if report["verdict"] == "passes":
-        yield f"  {coverage(report)}"
 
-    shown = shown_findings(report, verbose=verbose)
-    if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
-        yield from _findings(report, shown, spelling, explained, verbose)
-        yield from _operations(report, spelling)
-        for block in _unjudged(report, verbose):
-            yield from ("", *block)
-        yield ""
-    else:
-        yield from _summary(report)
-        for block in _unjudged(report, verbose):
-            yield from (f"  {line}" for line in block)
-        if report["verdict"] in ("empty", "unfinished"):
+def _source_lines(finding: Finding) -> Iterator[str]:
+    if finding["source"]:
+        yield f"{words.how_we_know(finding)}: {finding['source']}"
+    elif finding["evidence"] != Evidence.UNKNOWN:
+        yield f"{words.how_we_know(finding)}."
+
+
+@dataclass(frozen=True)
+class _Text:
+    report: Report
+    verbose: bool
+    spelling: Spelling
+    explained: Collection[str]
+
+    def lines(self) -> Iterator[str]:
+        verdict = self.report["verdict"]
+        blocks = [block for block in map(list, self._blocks()) if block]
+
+        yield f"hsmbridge: {words.headline(self.report)}"
+        if doubt := words.doubt(self.report):
+            yield f"  {doubt}"
+
+        if verdict == "passes":
+            yield from self._summary()
+        elif not blocks:
+            yield from [_NOTHING_HAS_RUN] if verdict == "empty" else []
+            return
+        elif verdict != "empty" and (summary := list(self._summary())):
+            # It comes last, so that nobody takes what production needs for the cause of the verdict.
+            blocks.append(["Summary", *summary])
+
+        gap = [] if verdict == "passes" and not self.verbose else [""]
+        for block in (*blocks, [self._last_line()]):
+            yield from (*gap, *block)
+
+    def _summary(self) -> Iterator[str]:
+        """Yield what the run has done, needs and has not shown, in a line each."""
+        report = self.report
+        done = words.coverage(report) if report["verdict"] == "passes" else ""
+        work = [each for each in report["operations"] if each["operation"] not in _ROUTINE]
+        if work and not self.verbose:
+            kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in work]
+            done += f" Operations: {words.first_few(kinds, _MAX_KINDS)}."
+        if done:
+            yield f"  {done.lstrip()}"
+
+        if cluster := words.cluster_sentences(report):
+            yield f"  {cluster}"
+        if self.verbose:
             return
 
-    if verbose:
-        yield "`hsmbridge report --table` prints all that hsmbridge can find."
-    elif set_up := [each["row"] for each in report["notes"] if each["row"] in ABOUT_THE_SET_UP]:
-        yield f"  Use {spelling.verbose} for more notes, such as {', '.join(set_up)}."
-    elif len(shown_clues(report, verbose=True)) > len(shown_clues(report, verbose=False)):
-        yield f"  Use {spelling.verbose} for more notes, and for what else the HSM saw."
-    else:
-        yield f"  Use {spelling.verbose} for more notes."
+        if deprecated := words.deprecated(report, verbose=False):
+            yield f"  {words.DEPRECATED}: {'; '.join(each['what'] for each in deprecated)}."
+        if phrases := [each.phrase for each in words.not_shown(report)]:
+            yield f"  {words.BLIND_SPOTS}: {', '.join(phrases)}."
 
+    def _blocks(self) -> Iterator[Iterator[str]]:
+        """Yield the lines of each heading; none if nothing stands under it."""
+        for group in words.groups(self.report, verbose=self.verbose):
+            yield self._group(group)
+        yield self._failures()
+        yield self._clues()
 
-def _unjudged(report: Report, verbose: bool) -> Iterator[list[str]]:
-    """Yield the lines about failed calls, those about other clues, and then those about the other blind spots."""
-    if failures := report["blind-spots"]["failures"]:
-        shown = failures if verbose else failures[:MAX_FAILURES]
-        block = [FAILURES]
-        for each in shown:
-            block.append(f"  {describe_failure(each)}")
-            block += [line for message in messages_of(each, report) for line in _wrap(message)]
-        if len(failures) > len(shown):
-            block.append(f"  and {len(failures) - len(shown):,} more, which the verbose report lists")
-        yield block
+        if self.verbose:
+            yield self._deprecated()
+            yield self._operations()
+            yield self._not_shown()
 
-    if clues := shown_clues(report, verbose=verbose):
-        yield [CLUES, *_clue_lines(clues, verbose)]
+    def _last_line(self) -> str:
+        if self.verbose:
+            return "`hsmbridge report --table` prints all that hsmbridge can find."
 
-    if phrases := list(not_shown(report)):
-        yield [BLIND_SPOTS, *(f"  {phrase}" for phrase in phrases)]
+        more = "details"
+        if set_up := [each["row"] for each in self.report["notes"] if each["row"] in ABOUT_THE_SET_UP]:
+            more += f", and for more notes, such as {', '.join(set_up)}"
+        elif words.shown_clues(self.report, verbose=True) != words.shown_clues(self.report, verbose=False):
+            more += ", and for what else the HSM saw"
+        return f"Use {self.spelling.verbose} for {more}."
 
+    def _group(self, group: words.Group) -> Iterator[str]:
+        needs = [each for each in group.findings if each["section"] == "needs"]
+        only_named = [] if self.verbose or len(needs) <= MAX_SHOWN + 1 else needs[MAX_SHOWN:]
 
-def _clue_lines(clues: Sequence[Clue], verbose: bool) -> Iterator[str]:
-    places = defaultdict[str, list[str]](list)
-    for clue in clues:
-        places[describe_clue(clue)] += filter(None, [clue["place"]])
+        yield group.heading
+        for finding in group.findings:
+            if finding not in only_named:
+                yield from self._finding(finding)
+        if only_named:
+            yield f"  Production has more needs: {', '.join(each['row'] for each in only_named)}."
 
-    texts = list(places) if verbose else list(places)[:MAX_FAILURES]
-    for text in texts:
-        yield from _wrap(text, "  ")
-        yield from _at(places[text], None if verbose else MAX_SHOWN)
-    if len(places) > len(texts):
-        yield f"  and {len(places) - len(texts):,} more, which the verbose report lists"
+    def _finding(self, finding: Finding) -> Iterator[str]:
+        name = finding["row"]
+        if name in self.explained and finding["verdict"] != "passes":
+            yield f"  {name}: the failed test has the remedy."
+            yield from self._places(finding)
+        elif finding["section"] in SETTLED_SECTIONS:
+            yield from _wrap(f"{name}: {words.brief(finding)}", "  ")
+            yield from self._places(finding)
+        elif self.verbose or words.needs_explaining(finding, self.report):
+            yield from self._explanation(finding)
+        else:
+            yield from self._note(finding)
 
+    def _explanation(self, finding: Finding) -> Iterator[str]:
+        yield f"  {finding['row']}"
+        yield from _wrap(words.use_sentence(finding))
+        yield from self._places(finding)
+        yield from _wrap(words.aws_sentence(finding))
+        yield from _wrap(f"Remedy: {self.spelling.reword(finding['remedy'])}.")
+        if finding["refusals"]:
+            yield f"    {words.how_to_expect(finding, self.spelling)}"
+        yield from (f"    {line}" for line in _source_lines(finding))
 
-def _summary(report: Report) -> Iterator[str]:
-    if headline(report) == VERDICTS["empty"]:
-        yield "  Either no program has run, or it has ended before it used a key of this HSM."
-    if report["verdict"] in ("empty", "unfinished"):
-        return
+    def _note(self, finding: Finding) -> Iterator[str]:
+        """Yield one line. Only a note about failed calls has more, because no other list has their places."""
+        line = f"  {finding['row']}: {words.brief(finding)}"
+        if not finding["places"]:
+            yield f"{line}."
+            return
 
-    kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in report["operations"]]
-    yield f"  Operations: {first_few(kinds, _MAX_KINDS)}."
-    yield f"  Production needs {needed_cluster(report)}."
-    if report["rate"] is not None:
-        yield f"  {rate_sentence(report)}"
+        first, *others = finding["places"]
+        if not others or finding["row"] in ABOUT_FAILED_CALLS:
+            yield f"{line}, at {first}"
+            yield from _at(others, MAX_FAILURES)
+        else:
+            yield f"{line}, at {first} and {_more_places(len(others))}"
 
+    def _places(self, finding: Finding) -> Iterator[str]:
+        has_failed = finding["refusals"] or finding["row"] in ABOUT_FAILED_CALLS
+        most = MAX_FAILURES if has_failed else MAX_SHOWN
+        return _at(finding["places"], None if self.verbose else most)
 
-def _findings(
-    report: Report, shown: dict[str, list[Finding]], spelling: Spelling, explained: Collection[str], verbose: bool
-) -> Iterator[str]:
-    for section, title in SECTIONS.items():
-        if shown[section] or section == "needs":
-            yield from ("", title)
-        if section == "needs":
-            yield f"  {needed_cluster(report)}"
-        for finding in shown[section]:
-            if finding["row"] in explained and section != "notes":
-                yield f"  {finding['row']}: the failed test has the remedy."
-                yield from _place_lines(finding, verbose)
-            else:
-                yield from _finding_lines(finding, spelling, verbose)
+    def _failures(self) -> Iterator[str]:
+        failures = self.report["blind-spots"]["failures"]
+        if not failures:
+            return
 
-    for section, title in SETTLED_SECTIONS.items():
-        if report[section]:
-            yield from ("", title)
-        for finding in report[section]:
-            yield from _wrap(f"{finding['row']}: {why_settled(finding)}", "  ")
-            yield from _place_lines(finding, verbose)
+        shown = failures if self.verbose else failures[:MAX_FAILURES]
+        yield words.FAILURES
+        for failure in shown:
+            yield f"  {words.describe_failure(failure)}"
+            for message in words.messages_of(failure, self.report):
+                yield from _wrap(message)
+        yield from _rest(len(failures) - len(shown))
 
-    if report["deprecated"]:
-        yield from ("", "Deprecated at AWS")
-        for each in report["deprecated"]:
-            yield f"  {each['row']}: {each['what']}."
+    def _clues(self) -> Iterator[str]:
+        places = defaultdict[str, list[str]](list)
+        for clue in words.shown_clues(self.report, verbose=self.verbose):
+            places[words.describe_clue(clue)] += filter(None, [clue["place"]])
+        if not places:
+            return
 
+        texts = list(places) if self.verbose else list(places)[:MAX_FAILURES]
+        yield words.CLUES
+        for text in texts:
+            yield from _wrap(text, "  ")
+            yield from _at(places[text], None if self.verbose else MAX_SHOWN)
+        yield from _rest(len(places) - len(texts))
 
-def _finding_lines(finding: Finding, spelling: Spelling, verbose: bool) -> Iterator[str]:
-    evidence = finding["evidence"]
-    if finding["source"]:
-        evidence += f": {finding['source']}"
+    def _deprecated(self) -> Iterator[str]:
+        if deprecated := words.deprecated(self.report, verbose=True):
+            yield words.DEPRECATED
+            yield from (f"  {each['row']}: {each['what']}." for each in deprecated)
 
-    yield f"  {finding['row']} ({evidence})"
-    aws = "AWS, as we infer" if is_inferred_note(finding) else "AWS"
-    yield from _wrap(f"{use_sentence(finding)} {aws}: {finding['at-aws']}. {spelling.reword(finding['remedy'])}.")
-    yield from _place_lines(finding, verbose)
-    if finding["refusals"]:
-        yield f"    {how_to_expect(finding, spelling)}"
+    def _not_shown(self) -> Iterator[str]:
+        if spots := list(words.not_shown(self.report)):
+            yield words.BLIND_SPOTS
+        for spot in spots:
+            yield from _wrap(f"{spot.phrase}. {spot.advice}.", "  ")
 
+    def _operations(self) -> Iterator[str]:
+        if not self.report["operations"]:
+            return
 
-def _place_lines(finding: Finding, verbose: bool) -> Iterator[str]:
-    has_failed = finding["refusals"] or finding["row"] in ABOUT_FAILED_CALLS
-    most = MAX_FAILURES if has_failed else MAX_SHOWN
-    return _at(finding["places"], None if verbose else most)
+        yield "Operations"
+        for each in self.report["operations"]:
+            line = f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}"
+            if "hsms" in each:
+                line += f"{words.number_of_hsms(each['hsms'])}, {_SPEEDS[each['evidence']]}"
+            yield line.rstrip()
+        yield from _wrap(self._size_advice(), "  ")
+
+    def _size_advice(self) -> str:
+        if self.report["rate"] is None:
+            return f"Give production's requests per second ({self.spelling.rate}) to learn how many HSMs you need."
+        if self.report["hsms"] is None:
+            return ""
+
+        assumption = "The estimate assumes that each request does the slowest of these once"
+        if searches := self.report["searches-per-request"]:
+            assumption += f", with {searches:g} searches on average"
+        return (
+            f"{assumption}. AWS publishes the speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, "
+            f"and longer keys take more HSMs: {SOURCE}"
+        )
 
 
 def _at(places: Sequence[str], most: int | None) -> Iterator[str]:
     shown = places[:most]
     yield from (f"    at {place}" for place in shown)
     if len(places) > len(shown):
-        yield f"    and at {len(places) - len(shown)} more places"
+        yield f"    and at {_more_places(len(places) - len(shown))}"
 
 
-def _operations(report: Report, spelling: Spelling) -> Iterator[str]:
-    if not report["operations"]:
-        return
-
-    yield from ("", "Operations")
-    for each in report["operations"]:
-        line = f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}"
-        if "hsms" in each:
-            line += f"{number_of_hsms(each['hsms'])} ({each['evidence']})"
-        yield line.rstrip()
-    yield from _wrap(_size_advice(report, spelling), "  ")
+def _more_places(count: int) -> str:
+    return "1 more place" if count == 1 else f"{count} more places"
 
 
-def _size_advice(report: Report, spelling: Spelling) -> str:
-    if report["rate"] is None:
-        return f"Give production's requests per second ({spelling.rate}) to learn how many HSMs you need."
-    if report["hsms"] is None:
-        return rate_sentence(report)
-
-    assumption = "This assumes that each request does the slowest of these once"
-    if searches := report["searches-per-request"]:
-        assumption += f", with {searches:g} searches on average"
-    return (
-        f"{rate_sentence(report)} {assumption}. "
-        "AWS publishes the speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, "
-        f"and longer keys take more HSMs: {SOURCE}"
-    )
+def _rest(count: int) -> Iterator[str]:
+    if count:
+        yield f"  and {count:,} more, which the verbose report lists"
 
 
 def _wrap(text: str, indent: str = "    ") -> list[str]:

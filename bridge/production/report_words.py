@@ -5,18 +5,23 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
+from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.habits import LOOP
 from bridge.engine.findings.observations import SET_UP
 from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.table import (
+    ABOUT_PRIVATE_KEYS,
     ABOUT_THE_MACHINE,
     ABOUT_THE_SET_UP,
+    FINDINGS,
     MAY_EXPLAIN_FAILURES,
 )
+from bridge.engine.keys.attributes import KeyType
 from bridge.engine.limits import MAX_HSMS
-from bridge.production.blind_spots import BlindSpots, FailedCall
+from bridge.production.blind_spots import BlindSpots, FailedCall, is_of_pkcs11
 from bridge.production.clues import Clue
-from bridge.production.judge import SECTIONS, WITH_KEYS, Finding
+from bridge.production.declarations import ACCEPTED, EXPECTED
+from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KEYS, Finding
 from bridge.production.report import Report
 
 VERDICTS = {
@@ -29,9 +34,37 @@ VERDICTS = {
 
 _EMPTY_WITH_FACTS = "The program has done no work with a key. If it has failed, what the HSM saw may tell why."
 
+_LOST_DATA = "lost-data"
+_HEADINGS = {
+    "refused": "AWS refuses",
+    _LOST_DATA: "Data that nobody can decrypt",
+    "may-be-refused": "AWS may refuse",
+    "limits": "Limits and waiting times that the program does not keep to",
+    "habits": "Habits that can harm production",
+    "not-recorded": "Why this report may be incomplete",
+    "needs": "Production needs",
+    "notes": "Notes",
+    HANDLED: "Refusals that the program has handled",
+    EXPECTED: "Expected",
+    ACCEPTED: "Accepted",
+}
+"""The gravest comes first."""
+
 FAILURES = "Operations that failed"
 CLUES = "What else the HSM saw"
 BLIND_SPOTS = "This run has not shown"
+DEPRECATED = "Deprecated at AWS"
+
+_EVIDENCE = {
+    Evidence.PROBED: "The probe has seen this on your cluster",
+    Evidence.SEEN: "This was seen with AWS",
+    Evidence.DOCUMENTED: "AWS documents this",
+    Evidence.INFERRED: "We infer this, and have not seen AWS do it",
+    Evidence.UNKNOWN: "We do not know what AWS does",
+}
+
+_USES = frozenset({"sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive"})
+_SECRET_KEYS = {each.title for each in (KeyType.AES, KeyType.DES3, KeyType.GENERIC_SECRET)}
 
 MAX_FAILURES = 20
 MAX_SHOWN = 3
@@ -54,69 +87,90 @@ class Spelling(NamedTuple):
 OF_COMMAND = Spelling()
 
 
+class Group(NamedTuple):
+    """Findings, and a heading that is true of each."""
+
+    heading: str
+    findings: Sequence[Finding]
+
+
+class BlindSpot(NamedTuple):
+    """What a pass says nothing about, as a phrase that continues :data:`BLIND_SPOTS`, and how to test it."""
+
+    phrase: str
+    advice: str
+
+
 def headline(report: Report) -> str:
     """Say what the verdict means."""
-    if report["verdict"] == "empty" and (report["clues"] or _has_signs_of_failure(report)):
+    has_facts = report["clues"] or report["blind-spots"]["failures"] or any(map(_may_explain, report["notes"]))
+    if report["verdict"] == "empty" and has_facts:
         return _EMPTY_WITH_FACTS
     return VERDICTS[report["verdict"]]
 
 
-def telling_notes(report: Report) -> list[Finding]:
-    """Return the notes that may explain a failure."""
-    return [each for each in report["notes"] if each["row"] in MAY_EXPLAIN_FAILURES]
-
-
-def _has_signs_of_failure(report: Report) -> bool:
-    return bool(report["blind-spots"]["failures"] or telling_notes(report))
+def _may_explain(finding: Finding) -> bool:
+    return finding["row"] in MAY_EXPLAIN_FAILURES
 
 
 def doubt(report: Report) -> str:
     """Return the sentence that qualifies a pass whose notes infer that AWS fails; empty if there are none."""
-    notes = shown_findings(report, verbose=False)["notes"]
-    names = [each["row"] for each in notes if is_inferred_note(each) and each["row"] not in MAY_EXPLAIN_FAILURES]
+    notes = [each for each in report["notes"] if _applies(each, report) and not _may_explain(each)]
+    names = [each["row"] for each in notes if each["evidence"] == Evidence.INFERRED]
     if not names or report["verdict"] not in ("passes", "empty"):
         return ""
     return f"But we infer that AWS may fail. Read the note: {', '.join(names)}."
 
 
-def is_inferred_note(finding: Finding) -> bool:
-    """Return whether a finding is a note about something that nobody has seen AWS do."""
-    return finding["section"] == "notes" and finding["evidence"] == Evidence.INFERRED
+def _applies(finding: Finding, report: Report) -> bool:
+    """Return whether a finding concerns what the program has done, and not only the machine or the set-up."""
+    if finding["refusals"]:
+        return True
+    if finding["row"] in ABOUT_PRIVATE_KEYS:
+        kinds = {each["key"] for each in report["operations"] if each["operation"] in _USES}
+        return not kinds or not kinds <= _SECRET_KEYS
+    return finding["row"] not in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
 
 
-def shown_clues(report: Report, *, verbose: bool) -> list[Clue]:
-    """Return the clues that a reader needs, without the messages that stand with the failed calls."""
-    if report["verdict"] == "passes" and not verbose and not _has_signs_of_failure(report):
-        return []
-    failures = report["blind-spots"]["failures"]
-    return [clue for clue in report["clues"] if not any(_is_message_of(each, clue) for each in failures)]
+def groups(report: Report, *, verbose: bool) -> list[Group]:
+    """Return the findings under their headings.
+
+    Unless ``verbose``, needs stand with the notes, and what does not concern the program is left out.
+    """
+    findings = [each for section in SECTIONS for each in report[section] if verbose or _applies(each, report)]
+    findings += [each for section in SETTLED_SECTIONS for each in report[section]]
+
+    by_heading: dict[str, list[Finding]] = {heading: [] for heading in _HEADINGS.values()}
+    for finding in findings:
+        is_note = finding["section"] == "needs" and not verbose
+        by_heading[_HEADINGS["notes"] if is_note else heading_of(finding)].append(finding)
+    return [Group(heading, members) for heading, members in by_heading.items() if members]
 
 
-def _is_message_of(failure: FailedCall, clue: Clue) -> bool:
-    return clue["place"] == failure["place"] and clue["text"].startswith(f"{failure['call']}: {failure['error']}: ")
+def heading_of(finding: Finding) -> str:
+    """Return the heading that is true of a finding."""
+    is_loss = finding["section"] == "habits" and finding["verdict"] == "fails"
+    return _HEADINGS[_LOST_DATA if is_loss else finding["section"]]
 
 
-def messages_of(failure: FailedCall, report: Report) -> list[str]:
-    """Return the first few messages of a failed call."""
-    texts = [clue["text"] for clue in report["clues"] if _is_message_of(failure, clue)]
-    return [text.split(": ", 2)[2] for text in texts[:MAX_SHOWN]]
+def needs_explaining(finding: Finding, report: Report) -> bool:
+    """Return whether a short report explains a finding: it decides the verdict, or may tell why a program failed."""
+    if finding["section"] in SETTLED_SECTIONS:
+        return False
+    return finding["verdict"] != "passes" or (report["verdict"] != "passes" and _may_explain(finding))
 
 
-def describe_clue(clue: Clue) -> str:
-    """Say what has happened, and what may help."""
-    return f"{clue['text']} {clue['remedy']}." if clue["remedy"] else clue["text"]
+def brief(finding: Finding) -> str:
+    """Say in one sentence, without its full stop, what a finding means, or why it does not count."""
+    if finding["section"] in SETTLED_SECTIONS:
+        return finding.get("reason", f"refused {_times(finding['refusals'])}, and then done in another way")
 
-
-def shown_findings(report: Report, *, verbose: bool) -> dict[str, list[Finding]]:
-    """Return the findings of each section; those about the machine and the set-up only if ``verbose``."""
-    if verbose:
-        return {section: report[section] for section in SECTIONS}
-
-    hidden = ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
-    return {
-        section: [each for each in report[section] if each["row"] not in hidden or each["refusals"]]
-        for section in SECTIONS
-    }
+    sentence = FINDINGS[finding["row"]].brief
+    if finding["verdict"] != "passes":
+        sentence = f"The program {finding['use']}"
+    if finding["details"]:
+        sentence += f" ({first_few(finding['details'])})"
+    return sentence
 
 
 def use_sentence(finding: Finding) -> str:
@@ -126,29 +180,100 @@ def use_sentence(finding: Finding) -> str:
     return f"The program {finding['use']}."
 
 
+def aws_sentence(finding: Finding) -> str:
+    """Say what AWS does then."""
+    if finding["evidence"] == Evidence.INFERRED:
+        return f"With AWS, as we infer: {finding['at-aws']}."
+    return f"With AWS: {finding['at-aws']}."
+
+
+def how_we_know(finding: Finding) -> str:
+    """Say in a sentence, without its full stop, what the evidence is; the finding's ``source`` can follow."""
+    return _EVIDENCE[Evidence(finding["evidence"])]
+
+
+def how_to_expect(finding: Finding, spelling: Spelling = OF_COMMAND) -> str:
+    """Return the sentence that says how to declare a refusal."""
+    return f"If you expect this error, {spelling.expect.format(finding['row'])}."
+
+
+def deprecated(report: Report, *, verbose: bool) -> list[Finding]:
+    """Return what AWS has deprecated; unless ``verbose``, without the needs, whose own line says so."""
+    needs = {each["row"] for each in report["needs"]}
+    return [each for each in report["deprecated"] if verbose or each["row"] not in needs]
+
+
+def shown_clues(report: Report, *, verbose: bool) -> list[Clue]:
+    """Return the clues that a reader needs, without the messages that stand with the failed calls."""
+    if report["verdict"] == "passes" and not verbose:
+        return []
+    failures = report["blind-spots"]["failures"]
+    return [clue for clue in report["clues"] if not any(_message_in(clue, each) for each in failures)]
+
+
+def _message_in(clue: Clue, failure: FailedCall) -> str:
+    """Return what a clue says about a failed call; empty if it is about something else."""
+    if not is_of_pkcs11(failure["call"]):
+        prefix = f"{failure['call']}: {failure['error']}: "
+        is_about_it = clue["place"] == failure["place"] and clue["text"].startswith(prefix)
+        return clue["text"].removeprefix(prefix) if is_about_it else ""
+
+    # The module reports the call, and the engine its message, so only the return code joins them.
+    if clue["kind"] == ClueKind.PIN_WITHOUT_USER and failure["error"] == "CKR_PIN_INCORRECT":
+        return describe_clue(clue)
+    error, _, message = clue["text"].partition(": ")
+    return message if error == failure["error"] else ""
+
+
+def messages_of(failure: FailedCall, report: Report) -> list[str]:
+    """Return the first few messages of a failed call."""
+    messages = dict.fromkeys(_message_in(clue, failure) for clue in report["clues"])
+    return [message for message in messages if message][:MAX_SHOWN]
+
+
+def describe_clue(clue: Clue) -> str:
+    """Say what has happened, and what may help."""
+    return f"{clue['text']} {clue['remedy']}." if clue["remedy"] else clue["text"]
+
+
 def describe_failure(failure: FailedCall) -> str:
     """Say which call has failed, how, and where."""
     text = f"{failure['call']}: {failure['error']}"
     if failure["count"] > 1:
         text += f", {_times(failure['count'])}"
     if failure["place"]:
-        text += f", at {failure['place']}"
+        text += f", {_where(failure)}"
     return text
 
 
-def not_shown(report: Report) -> Iterator[str]:
-    """Yield what a pass says nothing about, as phrases that continue :data:`BLIND_SPOTS`."""
+def _where(failure: FailedCall) -> str:
+    place = failure["place"]
+    if not is_of_pkcs11(failure["call"]):
+        return f"at {place}"
+
+    program, separator, test = place.partition(" from ")
+    if program.removesuffix(".exe") in ("java", "javaw"):
+        program = "a Java program"
+    return f"called by {program}{separator}{test}"
+
+
+def not_shown(report: Report) -> Iterator[BlindSpot]:
+    """Yield what a pass says nothing about."""
     if report["verdict"] != "passes":
         return
 
     spots: BlindSpots = report["blind-spots"]
-    if inputs := spots["largest-inputs"]:
+    if inputs := [each for each in spots["largest-inputs"] if each["bytes"] < each["limit"]]:
         sizes = [f"{each['algorithm']} got {each['bytes']:,} of at most {each['limit']:,} bytes" for each in inputs]
-        yield f"larger inputs: {', '.join(sizes)}."
+        yield BlindSpot(f"larger inputs ({', '.join(sizes)})", "Test with production's largest data")
     if repeats := spots["too-few-repeats"]:
-        yield f"habits: too few repeats ({repeats}). Call your code {LOOP} times in one test or program."
+        yield BlindSpot(
+            "many repeats",
+            f"The most was {repeats}. Call your code {LOOP} times in one test or program, to find habits that harm "
+            "production",
+        )
     if spots["no-drill"]:
-        yield "restarts, or lost and busy HSMs: no drill has run."
+        yield BlindSpot("restarts, lost or busy HSMs", "Run a drill in a test of JUnit or pytest")
 
 
 def _times(count: int) -> str:
@@ -156,9 +281,9 @@ def _times(count: int) -> str:
 
 
 def coverage(report: Report) -> str:
-    """Say what a verdict covers."""
+    """Say what a verdict covers; empty if no HSM has worked."""
     if allowed := report["allowed-by-probe"]:
-        return f"{_tested(report)} The probe has seen that your cluster allows {', '.join(allowed)}."
+        return f"{_tested(report)} The probe has seen that your cluster allows {', '.join(allowed)}.".lstrip()
     return _tested(report)
 
 
@@ -168,41 +293,37 @@ def _tested(report: Report) -> str:
     if SET_UP in operations and operations.isdisjoint({*WITH_KEYS, "KMS"}):
         return f"The run has only set up {kinds or 'a cluster'}, and used no key."
     if not kinds:
-        return "The run has recorded no type or mode of HSM."
+        return ""
     if keys := report["twin-keys"]:
         return f"Tested on {kinds}, with {keys['used']:,} of the twin's {keys['total']:,} keys."
     return f"Tested on {kinds}."
 
 
-def how_to_expect(finding: Finding, spelling: Spelling = OF_COMMAND) -> str:
-    """Return the sentence that says how to declare a refusal."""
-    return f"If you expect this error, {spelling.expect.format(finding['row'])}."
-
-
-def why_settled(finding: Finding) -> str:
-    """Return the team's reason for a finding, or what the program has done about it."""
-    return finding.get("reason", f"refused {_times(finding['refusals'])}, and then done in another way")
-
-
 def needed_cluster(report: Report) -> str:
-    """Describe the cluster that the run needs."""
-    hsm_type = report["hsm-type"]
-    if hsm_type == "any":
-        hsm_type = "any type of HSM"
-
-    if report["mode"] == "any":
-        text = f"{hsm_type} in either mode"
-    else:
-        text = f"{hsm_type} in {report['mode']} mode"
+    """Describe the cluster that the run needs; empty if any will do."""
+    needs = []
+    if report["mode"] != "any":
+        needs.append(f"{report['hsm-type']} in {report['mode']} mode")
+    elif report["hsm-type"] != "any":
+        needs.append(report["hsm-type"])
 
     advised = report["advised-hsms"]
-    if advised is None or advised > MAX_HSMS:
-        return text
-    return f"{text}, and {advised} HSMs to keep running while AWS replaces one"
+    if advised is not None and advised <= MAX_HSMS:
+        needs.append(f"{advised} HSMs to keep running while AWS replaces one")
+    return ", and ".join(needs)
 
 
-def rate_sentence(report: Report) -> str:
-    """Say how many HSMs the report's rate takes."""
+def cluster_sentences(report: Report) -> str:
+    """Say which cluster the run needs, and what its rate takes; empty if there is nothing to say."""
+    sentences = []
+    if cluster := needed_cluster(report):
+        sentences.append(f"Production needs {cluster}.")
+    if report["rate"] is not None:
+        sentences.append(_rate_sentence(report))
+    return " ".join(sentences)
+
+
+def _rate_sentence(report: Report) -> str:
     hsms = report["hsms"]
     if hsms is None:
         return "AWS publishes the speed of none of these operations: measure it with a cluster."
@@ -223,8 +344,8 @@ def number_of_hsms(hsms: int) -> str:
 
 
 def first_few(words: Sequence[str], most: int = MAX_SHOWN) -> str:
-    """List the first words, and show that there are more."""
+    """List the first words, and say how many more there are."""
     listed = ", ".join(words[:most])
     if len(words) > most:
-        return f"{listed}, …"
+        return f"{listed} and {len(words) - most} more"
     return listed

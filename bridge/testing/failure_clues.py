@@ -141,7 +141,7 @@ def _paragraph(observations: Counter[Observation], explained: Collection[str]) -
     if not findings and not clues:
         return None
 
-    facts = [f"{use_sentence(each)} AWS: {each['at-aws']} ({each['row']})." for each in findings]
+    facts = [f"{use_sentence(each)} With AWS: {each['at-aws']} ({each['row']})." for each in findings]
     facts += [clue["text"] for clue in clues[:_MAX_CLUES]]
     remedies = [each["remedy"] for each in findings] + [clue["remedy"] for clue in clues]
     rank = -1 if findings else KINDS.index(clues[0]["kind"])

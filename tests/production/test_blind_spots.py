@@ -52,13 +52,28 @@ def test_a_clean_run_with_every_blind_spot_has_a_short_report(home, session):
     encrypt(session, key, 1234)
     session.sign(key, M.SHA256_HMAC, bytes(7))
     text = list(lines(report_of(collect(home), 100)))
-    assert len(text) <= 12
-    assert text[-5:-1] == [
-        "  This run has not shown",
-        "    larger inputs: AES-GCM got 1,234 of at most 16,000 bytes, HMAC got 7 of at most 16,288 bytes.",
-        "    habits: too few repeats (1). Call your code 100 times in one test or program.",
-        "    restarts, or lost and busy HSMs: no drill has run.",
-    ]
+    assert len(text) == 5
+    assert text[-2] == (
+        "  This run has not shown: larger inputs (AES-GCM got 1,234 of at most 16,000 bytes, HMAC got 7 of at most "
+        "16,288 bytes), many repeats, restarts, lost or busy HSMs."
+    )
+    assert "Call your code 100 times" in "\n".join(lines(report_of(collect(home)), verbose=True))
+
+
+@pytest.mark.parametrize("verbose", [False, True])
+def test_no_larger_input_is_missed_at_the_maximum(home, session, verbose):
+    encrypt(session, new_aes(session), 16_000)
+    assert "larger inputs" not in "\n".join(lines(report_of(collect(home)), verbose=verbose))
+    assert spots(home)["largest-inputs"] == [{"algorithm": "AES-GCM", "bytes": 16_000, "limit": 16_000}]
+
+
+@pytest.mark.parametrize("program", [None, "1 keytool", "1 jarsigner", "1 openssl", "1 pkcs11-tool"])
+def test_commands_and_tools_are_not_asked_for_repeats_or_drills(home, program):
+    with closing(Cluster(home)) as cluster:
+        new_aes(log_in(cluster, "alice", SessionRules(program=program)))
+    report = report_of(collect(home))
+    assert report["verdict"] == "passes"
+    assert "has not shown" not in "\n".join(lines(report))
 
 
 def test_ed25519_has_a_limit_only_without_a_hash(home, session):

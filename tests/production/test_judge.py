@@ -76,7 +76,9 @@ def test_a_handled_refusal_demands_no_other_cluster():
 
 
 def test_a_pass_without_a_key_says_so():
-    assert "  The run has only set up a cluster, and used no key." in lines(report_of({Observation(SET_UP): 1}))
+    assert "  The run has only set up a cluster, and used no key." in "".join(
+        lines(report_of({Observation(SET_UP): 1}))
+    )
 
 
 def test_certificates_need_the_newer_type():

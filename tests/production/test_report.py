@@ -127,8 +127,11 @@ def test_programs_work_where_nothing_can_be_counted(home):
 def test_the_report_names_row_evidence_and_place(home):
     run_program(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
-    assert printed.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (documented")
-    assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred" in printed
+    assert printed.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363\n")
+    assert "    at A.b(A.java:7)\n    With AWS: NoSuchAlgorithmException.\n" in printed
+    assert "    AWS documents this: https://" in printed
+    assert "\n\nAWS may refuse\n  hkdf\n" in printed
+    assert "    We infer this, and have not seen AWS do it" in printed
     assert "\x1b" not in printed
     (finding,) = answer(run(home, {}, "report", "--json"))["refused"]
     assert finding["details"] == ["SHA256withECDSAinP1363Format"]

@@ -147,7 +147,7 @@ def test_markdown_begins_with_the_verdict_and_keeps_users_text_as_code(file):
     publish([SIGNED, DOUBT, ("ecdsa-p1363", "<b>", "`a` @all\n# b", 1)])
     text = report(file, "--format", "markdown", "--accept", "hkdf=[Rare](x)").output
     assert text.startswith("### hsmbridge: This would fail in production.\n")
-    assert ": `<b>`. AWS: " in text
+    assert " (`<b>`). With AWS: " in text
     assert "  - At `` `a` @all\\n# b ``\n" in text
     assert "#### Accepted\n\n- **hkdf**: `[Rare](x)`\n  - At `Keys.java:9`\n" in text
 
@@ -158,7 +158,7 @@ def test_markdown_describes_a_need_only_if_the_hsm_has_refused_it(file):
     assert text.startswith("### hsmbridge: This would fail in production.\n")
     assert "#### AWS refuses\n\n- **fips-triple-des**: The program generates" in text
     assert '`--expect "fips-triple-des=REASON"`' in text
-    assert "Other findings: fips-ed25519." in text
+    assert "#### Notes\n\n- **fips-ed25519**: Ed25519 needs NON_FIPS mode.\n" in text
 
 
 @pytest.mark.parametrize("variable", [names[0] for names in RUN_VARIABLES])

@@ -141,9 +141,9 @@ def test_a_short_report_has_the_hsms_for_a_rate(home):
 
     text = run(home, {}, "report", "--rate", "4000").stdout
 
-    assert "in either mode, and 4 HSMs to keep running while AWS replaces one." in text
+    assert "Production needs 4 HSMs to keep running while AWS replaces one." in text
     assert "4,000 requests a second take 3 HSMs." in text
-    assert "Use --verbose for more notes, such as own-options." in text
+    assert "Use --verbose for details, and for more notes, such as own-options." in text
 
 
 @pytest.mark.parametrize(
@@ -168,7 +168,7 @@ def test_a_refusal_counts_without_a_key():
 
 def test_a_clean_run_prints_a_few_lines_that_say_nothing_of_the_machine():
     text = list(lines(report_of(USUAL, 2000)))
-    assert len(text) == 8
+    assert len(text) == 4
     assert text[0].startswith("hsmbridge: ")
     assert not [name for name in ABOUT_THE_MACHINE if name in "\n".join(text)]
 
@@ -176,13 +176,13 @@ def test_a_clean_run_prints_a_few_lines_that_say_nothing_of_the_machine():
 def test_the_verbose_report_has_every_finding():
     text = "\n".join(lines(report_of(USUAL), verbose=True))
     for use in USUAL.keys() - {RSA}:
-        assert f"\n  {use.name} (" in text
+        assert f"\n  {use.name}\n" in text
     assert "RSA 2048" in text
 
 
 def test_what_the_program_needs_is_shown_and_the_machine_is_not():
     text = "\n".join(lines(report_of({**USUAL, Observation("clear-keys"): 1})))
-    assert "\n  clear-keys (" in text
+    assert "\n  clear-keys: " in text
     assert "other-system" not in text
 
 

@@ -229,7 +229,7 @@ def test_an_accepted_finding_does_not_count_for_the_verdict(checks, session):
 
     report = build_report(checks.observations())
     assert report["verdict"] == "passes"
-    assert f"Accepted\n  {REFUSED}: Only in tests\n    at a test\n\n" in "\n".join(lines(report))
+    assert f"Accepted\n  {REFUSED}: Only in tests\n    at a test\n" in "\n".join(lines(report))
 
 
 def test_an_accepted_need_is_still_needed(checks, session):

@@ -43,7 +43,7 @@ def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.Comple
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
     """Assert that a program succeeded, with only one report on its standard error."""
     assert ran.returncode == 0, ran
-    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*(for more notes|no program has run).*\n)?", ran.stderr, re.DOTALL), ran
+    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*(for details|no program has run).*\n)?", ran.stderr, re.DOTALL), ran
     assert ran.stderr.count("hsmbridge: ") == 1
 
 
@@ -246,7 +246,7 @@ def reports_of(ran: subprocess.CompletedProcess[str]) -> dict[str, str]:
 
 
 def habits_in(report: str) -> list[str]:
-    return [row.name for row in RULES_BY_INTERFACE["habits"] if f"\n  {row.name} (documented: https://" in report]
+    return [row.name for row in RULES_BY_INTERFACE["habits"] if f"\n  {row.name}\n" in report]
 
 
 def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(machine, classes):
@@ -259,12 +259,12 @@ def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(mac
         assert re.match("hsmbridge: This (may|would) fail", reports[program]), program
     assert re.search(r"\n    at Habits.searchesEachTime\(Habits.java:\d+\)\n", reports["searchesEachTime"])
     assert re.search(r"\n    at Habits.stream\(Habits.java:\d+\)\n", reports["streamsTooMuch"])
-    assert [program for program, text in reports.items() if "  second-provider (" in text] == ["connectsEachTime"]
+    assert [program for program, text in reports.items() if "  second-provider\n" in text] == ["connectsEachTime"]
     assert re.search(r"\n +25  find\n", reports["searchesEachTime"])
     assert re.search(r"\n +25  find\n", reports["searchesByAttributesEachTime"])
 
     assert habits_in(reports["hearsOfTooMuch"]) == []
-    assert "\n  too-much-data (" in reports["hearsOfTooMuch"]
+    assert "\n  too-much-data\n" in reports["hearsOfTooMuch"]
 
     for program in NO_HABITS:
         assert reports[program].startswith("hsmbridge: Nothing was used that AWS is known to refuse."), program

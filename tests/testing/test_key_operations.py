@@ -69,7 +69,7 @@ def test_a_pass_says_what_it_covers(hsm):
         sign(hsm, label)
     report = hsm.report()
     assert report["tested"] == [{"hsm-type": "hsm2m.medium", "mode": "FIPS"}]
-    assert "  Tested on hsm2m.medium in FIPS mode, with 2 of the twin's 3 keys." in lines(report)
+    assert "  Tested on hsm2m.medium in FIPS mode, with 2 of the twin's 3 keys. " in "".join(lines(report))
 
 
 def test_a_signature_that_fails_is_not_counted(hsm):

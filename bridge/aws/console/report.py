@@ -12,7 +12,6 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.production.blind_spots import FailedCall
 from bridge.production.clues import Clue
 from bridge.production.collection import collect, folders_of
-from bridge.production.judge import SECTIONS, SETTLED_SECTIONS
 from bridge.production.report import Report, report_of
 from bridge.production.report_words import (
     BLIND_SPOTS,
@@ -22,9 +21,11 @@ from bridge.production.report_words import (
     describe_clue,
     describe_failure,
     doubt,
+    groups,
     headline,
     how_to_expect,
     messages_of,
+    needed_cluster,
     not_shown,
     shown_clues,
 )
@@ -68,9 +69,10 @@ def _content(visit: Visit, home: Path) -> Mapping[str, Any]:
         "blind_spots": {
             FAILURES: [_with_messages(each, report) for each in report["blind-spots"]["failures"]],
             CLUES: [_with_place(each) for each in shown_clues(report, verbose=False)],
-            BLIND_SPOTS: list(not_shown(report)),
+            BLIND_SPOTS: [f"{each.phrase}. {each.advice}." for each in not_shown(report)],
         },
-        "titles": SECTIONS | SETTLED_SECTIONS,
+        "groups": groups(report, verbose=True),
+        "needed_cluster": needed_cluster(report),
         "how_to_expect": how_to_expect,
         "max_hsms": MAX_HSMS,
     }

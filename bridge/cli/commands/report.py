@@ -67,7 +67,7 @@ _EFFECT_IN_TABLE = {
     "--verbose",
     is_flag=True,
     envvar=VERBOSE,
-    help="Add all operations, and the findings about this machine and the set-up.",
+    help="Add the remedies of notes, all operations, and the findings about this machine.",
 )
 @click.option(
     "--format", "form", type=click.Choice(["text", "json", "markdown"]), help="Form of the report; by default text."

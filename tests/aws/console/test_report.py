@@ -63,7 +63,6 @@ def test_report_shows_a_finding_with_remedy_place_and_source(customer, visitor, 
     assert REFUSED.remedy.partition("`")[0] in text(answer)
     assert PLACE in text(answer)
     assert f'href="{REFUSED.source}"' in answer.text
-    assert "Production needs HSM type any Mode any" in text(answer)
     assert "sign RSA 2048 1,234" in text(answer)
 
 
@@ -125,7 +124,7 @@ def test_user_of_one_cluster_sees_only_its_report(customer, cluster):
     allowed = policy(("Allow", "cloudhsm:Describe*", "*"), ("Allow", "cloudhsm:*", arn(cluster)))
     user = logged_in(customer, policy=allowed)
 
-    assert "Production needs" in user.read(f"/clusters/{cluster}/report")
+    assert "Operations" in user.read(f"/clusters/{cluster}/report")
     assert "not authorized" in text(user.http.get("/console/report"))
 
 
