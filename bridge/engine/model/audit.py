@@ -12,7 +12,7 @@ from typing import Literal, NamedTuple
 
 from bridge.engine.errors import ReturnCode
 from bridge.engine.keys.attributes import ObjectClass
-from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.users import Actor, Role
 
 
@@ -177,6 +177,10 @@ class Entry:
             self._new_keys = [_handles([obj]) for obj in objects]
         else:
             self._new_keys = [_handles(objects)]
+
+    def set_new_certificate(self, certificate: Certificate) -> None:
+        """Set a new certificate, which the log names like a key."""
+        self._new_keys = [_Handles(certificate.handle, 0)]
 
     def events(self, time: int) -> list[Event]:
         """Return the events of a success at a time in microseconds; none for AWS's own logins."""

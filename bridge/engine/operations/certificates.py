@@ -35,6 +35,7 @@ class Certificates(Part):
             _check(certificate)
             if is_new:
                 certificate = replace(certificate, handle=self._hsm.next_handle())
+                entry.set_new_certificate(certificate)
 
             with self._context.transaction(entry) as transaction:
                 stored = self._hsm.certificates()

@@ -11,7 +11,7 @@ from bridge.engine.limits import MAX_KEY_SHARES
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service, require_key_quorum
-from bridge.engine.model.users import Role
+from bridge.engine.model.users import Actor, Role
 from bridge.engine.operations.approvals import approve
 from bridge.engine.operations.context import Context, Part
 
@@ -27,7 +27,11 @@ class KeySharing(Part):
             HsmError: ``ARGUMENTS_BAD`` if there is no such crypto user, or that user owns the key or has a share
                 already.
         """
-        self._change_shares(handle, approval, lambda obj: _with_shares(self._context, obj, [*obj.shared_with, name]))
+
+        def with_user(obj: HsmObject) -> HsmObject:
+            return _with_shares(self._context, obj, [*obj.shared_with, name])
+
+        self._change_shares(handle, name, approval, with_user)
 
     def unshare(self, handle: int, name: str, approval: Approval | None = None) -> None:
         """Stop sharing a key with another crypto user.
@@ -48,10 +52,12 @@ class KeySharing(Part):
             require_key_quorum(obj.quorum, 1 + len(users))
             return replace(obj, shared_with=users)
 
-        self._change_shares(handle, approval, without)
+        self._change_shares(handle, name, approval, without)
 
-    def _change_shares(self, handle: int, approval: Approval | None, change: Callable[[HsmObject], HsmObject]) -> None:
-        with self._context.audit(Opcode.SHARE_OBJECT, key=handle) as entry:
+    def _change_shares(
+        self, handle: int, name: str, approval: Approval | None, change: Callable[[HsmObject], HsmObject]
+    ) -> None:
+        with self._context.audit(Opcode.SHARE_OBJECT, key=handle, user=Actor(Role.CRYPTO_USER, name.lower())) as entry:
             user = self._context.crypto_user()
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)

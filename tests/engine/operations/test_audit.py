@@ -8,6 +8,7 @@ import pytest
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.model.audit import CommandType, Event, LogType, Opcode, Record
+from bridge.engine.model.objects import Certificate
 from bridge.engine.model.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
 from support.engine.samples import AES_KEY, NO_PAD, code_of, import_secret, in_threads, new_aes, new_pair, refused
@@ -59,6 +60,28 @@ def test_log_begins_with_the_first_users(pristine_home):
         (Opcode.CREATE_USER, ALICE),
         (Opcode.INIT_DONE, None),
     ]
+
+
+def test_sharing_names_the_other_user_only_if_that_user_exists(session, log):
+    handle = new_aes(session, TOKEN=True)
+    log.new()
+
+    session.share(handle, "BOB")
+    session.unshare(handle, "bob")
+    with refused(ReturnCode.ARGUMENTS_BAD):
+        session.share(handle, "a-password")
+
+    assert [(event.actor, event.key, event.user) for event in log.new()] == [
+        (ALICE, handle, BOB),
+        (ALICE, handle, BOB),
+        (ALICE, handle, None),
+    ]
+
+
+def test_new_certificate_is_named_by_its_handle(session, log):
+    handle = session.put_certificate(Certificate(0, b"value", b"subject"))
+
+    assert fields(log.one()) == (Opcode.CREATE_OBJECT, ALICE, handle, 0, 0, None, 0)
 
 
 def test_login_logout_and_close_are_recorded_once(hsm, home):
