@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import time
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from functools import partial
 from heapq import merge
@@ -58,7 +58,9 @@ class LogGroupRecord(TypedDict, total=False):
 LOG_GROUP = RecordKind[LogGroupRecord]("log-group")
 
 
-class _StreamEvent(NamedTuple):
+class StreamEvent(NamedTuple):
+    """A record of the audit log of the HSM whose ID is ``stream``."""
+
     stream: str
     position: int
     record: audit.Record
@@ -143,7 +145,9 @@ class Logs(Service):
 
         limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
         with closing(AuditReader(folder)) as log:
-            available = _window(log, self._oldest_time(call, group), params.get("endTime"))
+            available = _window(
+                log, self._oldest_time(call.place, group, params.get("startTime")), params.get("endTime")
+            )
             forward, at = _get_position(params, available)
             at = _clamp(at, available)
             if forward:
@@ -178,7 +182,7 @@ class Logs(Service):
             in_order = names if forward else names[::-1]
             for name in in_order:
                 log = stack.enter_context(closing(AuditReader(folders[name])))
-                available = _window(log, self._oldest_time(call, group), until)
+                available = _window(log, self._oldest_time(call.place, group, params.get("startTime")), until)
                 positions[name], remaining = _resume(available, positions.get(name), forward=forward)
                 streams.append(_read_events(name, log, remaining))
 
@@ -196,6 +200,17 @@ class Logs(Service):
         if has_more:
             output["nextToken"] = _filter_token(names, positions, forward=forward)
         return output
+
+    def newest_first(self, place: Place, group: str, start: int, end: int) -> Generator[StreamEvent, None, None]:
+        """Yield a group's events from ``start`` up to but excluding ``end``. This checks no policies."""
+        since = self._oldest_time(place, group, start)
+        with ExitStack() as stack:
+            streams = []
+            for name, folder in self._log_folders(place, group).items():
+                log = stack.enter_context(closing(AuditReader(folder)))
+                streams.append(_read_events(name, log, _window(log, since, end)[::-1]))
+
+            yield from merge(*streams, key=lambda found: found.record.event.time, reverse=True)
 
     def put_retention_policy(self, call: Call) -> None:
         group, _ = self._require_group(call)
@@ -216,10 +231,10 @@ class Logs(Service):
         for folder in self._homes.logs(call.place, name.removeprefix(PREFIX)).values():
             rmtree(folder, ignore_errors=True)
 
-    def _oldest_time(self, call: Call, group: str) -> int:
-        """Return the time of the oldest event that a call may see. The HSMs' own logs are never cut."""
-        stored = self._settings(call.place, group)
-        oldest = max(call.params.get("startTime") or 0, stored.get("_since", 0))
+    def _oldest_time(self, place: Place, group: str, start: int | None) -> int:
+        """Return the time of the oldest visible event from ``start`` on. The HSMs' own logs are never cut."""
+        stored = self._settings(place, group)
+        oldest = max(start or 0, stored.get("_since", 0))
 
         days = stored.get("retentionInDays")
         if days is None:
@@ -403,11 +418,11 @@ def _resume(available: range, position: int | None, *, forward: bool) -> tuple[i
     return position, range(available.start, position)[::-1]
 
 
-def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[_StreamEvent]:
+def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[StreamEvent]:
     """Yield the event at each position. The range may descend."""
     for start in range(0, len(available), _READ_BATCH):
         batch = available[start : start + _READ_BATCH]
         first = min(batch)
         numbered = list(enumerate(log.read(first, len(batch)), first))
         for position, record in numbered[:: available.step]:
-            yield _StreamEvent(stream, position, record)
+            yield StreamEvent(stream, position, record)

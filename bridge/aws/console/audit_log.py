@@ -1,21 +1,63 @@
-"""The page of a cluster's audit log, newest events first, with a search."""
+"""The page of a cluster's audit log, newest events first, with a search.
+
+CloudWatch's text of an event does not say who acted, so the page shows the HSMs' own records of these events.
+"""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import closing
 from typing import Any, NamedTuple
 
-from bridge.aws.cloudwatch.logs import PREFIX
-from bridge.aws.console.page import HOUR, SPANS, Page, Visit
+from bridge.aws.cloudwatch.filter_patterns import compile_filter
+from bridge.aws.cloudwatch.logs import PREFIX, Logs, StreamEvent
+from bridge.aws.console.page import SPANS, Page, Visit
 from bridge.aws.core.pagination import parse_token
+from bridge.aws.core.records import Place
+from bridge.engine.model.audit import Event, Opcode
+from bridge.engine.model.audit_text import format_record, format_response
 
 _PAGE_SIZE = 100
 _SEARCH_SECONDS = 2.0  # per page; the next page continues the search
-_FIRST_SLICE_MS = 60_000
-_SLICE_GROWTH = 4
-_MAX_SLICE_MS = 6 * HOUR * 1000
-_REFUSAL = ":HSM Error:"  # in the response of every refused request
+
+_ACTIONS: Mapping[Opcode, str] = {
+    Opcode.INIT_TOKEN: "Initialize HSM",
+    Opcode.INIT_DONE: "Finish initializing",
+    Opcode.LOGIN: "Log in",
+    Opcode.LOGOUT: "Log out",
+    Opcode.CREATE_CO: "Create admin",
+    Opcode.CHANGE_PSWD: "Change password",
+    Opcode.CREATE_OBJECT: "Import key",
+    Opcode.MODIFY_OBJECT: "Change key",
+    Opcode.SHARE_OBJECT: "Share or unshare key",
+    Opcode.TOMBSTONE_OBJECT: "Delete key",
+    Opcode.DESTROY_OBJECT: "Delete session key",
+    Opcode.FIND_OBJECTS: "Find keys",
+    Opcode.NIST_AES_WRAP: "Export key",
+    Opcode.EXTRACT_MASKED_OBJECT_USER: "Copy key from HSM",
+    Opcode.INSERT_MASKED_OBJECT_USER: "Copy key to HSM",
+    Opcode.EXTRACT_MASKED_USER: "Copy user from HSM",
+    Opcode.INSERT_MASKED_USER: "Copy user to HSM",
+    Opcode.SET_M_VALUE: "Set quorum value",
+    Opcode.GET_TOKEN: "Get quorum token",
+    Opcode.DELETE_TOKEN: "Delete quorum token",
+    Opcode.LIST_TOKENS: "List quorum tokens",
+    Opcode.GET_MFA_TOKEN: "Get MFA token",
+    Opcode.REGISTER_MFA_KEY: "Register MFA key",
+    Opcode.DEREGISTER_MFA_KEY: "Deregister MFA key",
+    Opcode.CERT_AUTH_STORE_CERT: "Add trust anchor",
+    Opcode.CERT_AUTH_REMOVE_CERT: "Remove trust anchor",
+    Opcode.CERT_AUTH_SET_ENFORCEMENT: "Set mTLS enforcement",
+}
+"""Plain words for the opcodes whose names are not."""
+
+
+class _Target(NamedTuple):
+    """A key or a user that an event is about."""
+
+    kind: str
+    name: str
 
 
 class _Row(NamedTuple):
@@ -23,11 +65,16 @@ class _Row(NamedTuple):
 
     time: float  # seconds since 1970
     hsm: str
-    opcode: str
-    user: str
+    action: str
+    user: str  # who acted; empty if nobody was logged in
+    targets: Sequence[_Target]
     response: str
     is_refusal: bool
-    lines: Sequence[str]
+    message: str  # as in CloudWatch
+
+    def text(self) -> str:
+        """Return the text that a search looks at."""
+        return "\n".join([self.action, self.user, *map(" ".join, self.targets), self.message])
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
@@ -42,67 +89,66 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     if not visit.call("logs", "DescribeLogGroups", logGroupNamePrefix=group)["logGroups"]:
         return content
 
+    start = now - SPANS[last] * 1000
     end = now + 1
     if after := parse_token(visit.query.get("after", "")):
         end = min(after, end)
 
-    pattern = search
-    if only_refusals:
-        pattern += f' "{_REFUSAL}"'
-    query = {"logGroupName": group, "filterPattern": pattern}
-    events, next_end = _newest_events(visit, query, now - SPANS[last] * 1000, end)
-    return content | {"events": [_row(event) for event in events], "after": next_end}
+    # The user needs the permission for this search in CloudWatch, and CloudTrail logs it.
+    visit.call("logs", "FilterLogEvents", logGroupName=group, filterPattern=search, startTime=now, limit=1)
+    matches = compile_filter(search)
+
+    def is_wanted(row: _Row) -> bool:
+        return (row.is_refusal or not only_refusals) and matches(row.text())
+
+    logs = visit.api.services["logs"]
+    assert isinstance(logs, Logs)  # noqa: S101 - for mypy
+    with closing(logs.newest_first(Place(visit.caller.account, visit.region), group, start, end)) as events:
+        rows, next_end = _one_page(events, is_wanted)
+    return content | {"events": rows, "after": next_end}
 
 
-def _newest_events(
-    visit: Visit, query: Mapping[str, Any], start: int, end: int
-) -> tuple[Sequence[Mapping[str, Any]], int | None]:
-    """Return the newest events before ``end``, and the ``end`` of the next page or None.
-
-    Times are milliseconds. CloudWatch Logs returns the oldest first, so this searches slices of time backward.
-    """
-    found: list[Mapping[str, Any]] = []
-    length = _FIRST_SLICE_MS
+def _one_page(events: Iterable[StreamEvent], is_wanted: Callable[[_Row], bool]) -> tuple[Sequence[_Row], int | None]:
+    """Return the rows of a page, and the millisecond before which the next page starts, or None."""
+    rows: list[_Row] = []
     deadline = time.monotonic() + _SEARCH_SECONDS
-    while end > start and len(found) < _PAGE_SIZE and time.monotonic() < deadline:
-        begin = max(end - length, start)
-        found = [*_events_between(visit, query, begin, end), *found]
-        end = begin
-        length = min(length * _SLICE_GROWTH, _MAX_SLICE_MS)
-
-    if len(found) > _PAGE_SIZE:
+    previous = None
+    for event in events:
+        millisecond = event.record.event.time // 1000
+        is_done = len(rows) >= _PAGE_SIZE or time.monotonic() > deadline
         # Keep events of the same millisecond together, since the next page starts before it.
-        end = found[-_PAGE_SIZE]["timestamp"]
-        found = [event for event in found if event["timestamp"] >= end]
+        if is_done and previous not in (None, millisecond):
+            return rows, previous
+        previous = millisecond
 
-    found.reverse()
-    if end > start:
-        return found, end
-    return found, None
-
-
-def _events_between(visit: Visit, query: Mapping[str, Any], start: int, end: int) -> Iterator[Mapping[str, Any]]:
-    token = None
-    while True:
-        page = visit.call("logs", "FilterLogEvents", **query, startTime=start, endTime=end - 1, nextToken=token)
-        yield from page["events"]
-        token = page.get("nextToken")
-        if token is None:
-            return
+        row = _row(event)
+        if is_wanted(row):
+            rows.append(row)
+    return rows, None
 
 
-def _row(event: Mapping[str, Any]) -> _Row:
-    lines = event["message"].strip().splitlines()
-    fields = dict(line.split(" : ", 1) for line in lines if " : " in line)
+def _row(found: StreamEvent) -> _Row:
+    event = found.record.event
+    user = event.user if event.opcode is Opcode.LOGIN else event.actor
     return _Row(
-        time=event["timestamp"] / 1000,
-        hsm=event["logStreamName"],
-        opcode=fields.get("Opcode", "").partition(" ")[0],
-        user=fields.get("User Name", ""),
-        response=fields.get("Response", "").rpartition(": ")[2],
-        is_refusal=_REFUSAL in fields.get("Response", ""),
-        lines=lines,
+        time=event.time / 1_000_000,
+        hsm=found.stream,
+        action=_ACTIONS.get(event.opcode) or event.opcode.name.replace("_", " ").capitalize(),
+        user=user.name if user else "",
+        targets=_targets(event),
+        response=format_response(event).rpartition(": ")[2],
+        is_refusal=bool(event.response),
+        message=format_record(found.record),
     )
+
+
+def _targets(event: Event) -> Sequence[_Target]:
+    """Return an event's keys, by the references that the list of keys has, and the user whom it changed."""
+    handles = {"key": event.key, "public key": event.public_key, "using key": event.by}
+    targets = [_Target(kind, f"0x{handle:016x}") for kind, handle in handles.items() if handle]
+    if event.user and event.opcode not in (Opcode.LOGIN, Opcode.LOGOUT):
+        targets.append(_Target("user", event.user.name))
+    return targets
 
 
 PAGES = (Page("/clusters/{cluster}/log", "log.html", _show),)

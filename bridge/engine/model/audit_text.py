@@ -48,7 +48,7 @@ def _lines(record: Record) -> Iterator[str]:
     yield f"Command Type(hex) : CN_{event.command_type.name} (0x{event.command_type:x})"
     yield f"Opcode : CN_{event.opcode.name} (0x{event.opcode:x})"
     yield f"Session Handle : 0x{event.session:x}"
-    yield f"Response : {_response(event)}"
+    yield f"Response : {format_response(event)}"
     yield f"Log type : {event.opcode.log_type.name} ({event.opcode.log_type:d})"
 
     if event.opcode.log_type is LogType.MGMT_KEY_DETAILS_LOG:
@@ -61,7 +61,7 @@ def _lines(record: Record) -> Iterator[str]:
             yield f"User Type : {_USER_TYPES[user.role]}"
 
 
-def _response(event: Event) -> str:
+def format_response(event: Event) -> str:
     """Return the response in AWS's words, where they are known; otherwise the code of PKCS#11."""
     if not event.response:
         return "0:HSM Return: SUCCESS"

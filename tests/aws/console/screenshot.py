@@ -22,6 +22,7 @@ LOGIN = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_USER": "alice", "HSM
 
 COMMANDS = (
     "init --hsms 2 --no-keep-login",
+    "key generate-symmetric aes --label old-orders --key-length-bytes 32",
     "key generate-symmetric aes --label orders --key-length-bytes 32 --attributes encrypt=true decrypt=true",
     "key generate-asymmetric-pair ec --curve secp256r1 --public-label signer-public --private-label signer"
     " --public-attributes verify=true --private-attributes sign=true extractable=false",
@@ -100,7 +101,11 @@ def take_cluster(page: Page, home: Path) -> None:
             page.get_by_role("textbox", name="User").fill(LOGIN["HSM_USER"])
             page.get_by_label("Password").fill(password)
             page.get_by_role("button", name="Log in", exact=True).click()
-        page.get_by_text("signer-public").wait_for()
+        old_key = page.get_by_role("row", name="old-orders")
+        old_key.get_by_text("Delete", exact=True).click()
+        old_key.get_by_role("button", name="Delete key").click()
+        page.get_by_text("is deleted").wait_for()
+        page.reload()
         save(page, "console-keys.png", 900)
 
         page.get_by_role("link", name="Audit log").click()
