@@ -12,6 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.store.disk.layout import SERVICE
 from bridge.store.home.stored_counts import StoredCounts
+from support.aws.container import Container
 from support.aws.customer import Authority
 from support.needs import needs
 from support.waiting import PATIENCE
@@ -19,6 +20,20 @@ from support.waiting import PATIENCE
 pytestmark = needs("chromium")
 
 REGION = "ap-southeast-2"  # no other test creates clusters here
+
+_WRAPPED_TEXTS = """part => {
+    const walker = document.createTreeWalker(part, NodeFilter.SHOW_TEXT);
+    const wrapped = [];
+    while (walker.nextNode()) {
+        const range = new Range();
+        range.selectNode(walker.currentNode);
+        const lines = new Set([...range.getClientRects()].map(box => box.top));
+        if (lines.size > 1 && walker.currentNode.parentElement.checkVisibility()) {
+            wrapped.push(walker.currentNode.data.trim());
+        }
+    }
+    return wrapped;
+}"""
 
 
 @pytest.fixture
@@ -33,9 +48,25 @@ def browser() -> Iterator[Any]:
 
 def require_room(page: Any) -> None:
     """Fail if a page is wider than a phone, a tablet or a desktop window."""
-    for width in (390, 900, 1280):
+    for width in (390, 900, 970, 1280):
         page.set_viewport_size({"width": width, "height": 800})
         assert page.evaluate("document.documentElement.scrollWidth - innerWidth") <= 0, (page.url, width)
+
+
+def wrapped_texts(part: Any) -> list[str]:
+    """Return the visible texts in a part of a page that take more than one line."""
+    texts: list[str] = part.evaluate(_WRAPPED_TEXTS)
+    return texts
+
+
+def open_keys(container: Container, page: Any) -> None:
+    """Go from the list of clusters to the container's keys, as its crypto user."""
+    login = dict(line.split("=", 1) for line in container.run("login", "--format", "env").splitlines())
+    page.get_by_role("link", name="cluster-").click()
+    page.get_by_role("link", name="Users and keys").click()
+    page.get_by_role("textbox", name="User").fill(login["HSM_USER"])
+    page.get_by_label("Password").fill(login["HSM_PASSWORD"])
+    page.get_by_role("button", name="Log in", exact=True).click()
 
 
 def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_path):
@@ -116,7 +147,6 @@ def test_long_report_and_key_fit_every_width(container, browser):
             uses.counter(Observation("key-without-label", "", f"{'Signer' * 25}.java:{number}"))[0] += 1
     labels = ("--public-label", "payments" * 15, "--private-label", "private")
     container.run_here("key", "generate-asymmetric-pair", "ec", "--curve", "secp521r1", *labels)
-    login = dict(line.split("=", 1) for line in container.run("login", "--format", "env").splitlines())
 
     page = browser.new_page()
     page.set_default_timeout(PATIENCE * 1000)
@@ -130,11 +160,27 @@ def test_long_report_and_key_fit_every_width(container, browser):
     require_room(page)
 
     page.get_by_role("link", name="Clusters").click()
-    page.get_by_role("link", name="cluster-").click()
-    page.get_by_role("link", name="Users and keys").click()
-    page.get_by_role("textbox", name="User").fill(login["HSM_USER"])
-    page.get_by_label("Password").fill(login["HSM_PASSWORD"])
-    page.get_by_role("button", name="Log in", exact=True).click()
+    open_keys(container, page)
     page.get_by_role("row", name="payments").get_by_role("link").click()
     expect(page.get_by_text("ec-point")).to_be_visible()
     require_room(page)
+
+    page.get_by_role("link", name="Audit log").click()
+    page.get_by_text("Generate key pair").first.click()
+    require_room(page)
+
+
+def test_only_a_long_label_wraps_in_the_list_of_keys(container, browser):
+    long_label = "ledger" * 20
+    labels = ("--public-label", long_label, "--private-label", "ledger", "--private-attributes", "extractable=false")
+    container.run_here("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", *labels)
+
+    page = browser.new_page(viewport={"width": 1280, "height": 800})
+    page.set_default_timeout(PATIENCE * 1000)
+    page.goto(container.run("console").strip())
+    open_keys(container, page)
+    page.get_by_text(long_label, exact=True).wait_for()
+
+    # Another test adds a key with a long label to this cluster.
+    wrapped = wrapped_texts(page.get_by_role("region", name="Keys"))
+    assert set(wrapped) - {"payments" * 15} == {long_label}

@@ -199,6 +199,7 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     with session_in(customer.home(cluster), "alice") as session:
         new_aes(session, TOKEN=True, LABEL="<b>pay\u202ements\x07")
     assert "<b>pay\\u202ements\\u0007 AES 256, secret key alice" in visitor.read(page)
+    assert "Action" not in visitor.read(page).partition("Can leave the HSM")[2]
     assert "No key has exactly" in visitor.read(f"{page}?label=ledger")
     owner = visitor.submit(page, "delete-user", role="crypto-user", name="alice")
     assert "owns 1 keys" in text(owner)
@@ -296,9 +297,9 @@ def test_audit_log_is_searched(customer, visitor):
     customer.add_hsm(cluster)
     with closing(Cluster(customer.home(cluster))) as opened, pytest.raises(HsmError):
         opened.open_session().login(Role.CRYPTO_USER, "mallory", b"a-password")
-    assert "CN_LOGIN" in visitor.read(f"{page}?search=mallory&last=day")
-    assert "CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
-    assert "No matches" in visitor.read(f"{page}?search=mallory+-CN_LOGIN")
+    assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?search=CN_LOGIN+-SUCCESS&last=day")
+    assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
+    assert "No matches" in visitor.read(f"{page}?search=mallory")
     refused = visitor.http.get(f"/console{page}?search=%7B")
     assert refused.status_code == 400
     assert "Invalid filter pattern" in text(refused)
