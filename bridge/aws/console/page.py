@@ -148,11 +148,23 @@ class Visit(NamedTuple):
         Raises:
             AwsError: ``CloudHsmAccessDeniedException`` if not.
         """
-        call = self._new_call("Connect", {})
-        self.api.authorize_action("cloudhsmv2", call)
+        self.api.authorize_action("cloudhsmv2", self._new_call("Connect", {}))
+        self.require_action("Connect", None)
 
-        for place, cluster, _ in self.cloudhsm.records.scan(CLUSTER):
-            authorize(self.cloudhsm, call._replace(params={"ClusterId": cluster}, place=place))
+    def require_action(self, action: str, cluster: str | None) -> None:
+        """Check an action of CloudHSM without logging it: on a cluster, or for None on ``*`` and on every cluster.
+
+        Raises:
+            AwsError: ``CloudHsmAccessDeniedException`` if policies deny it.
+        """
+        if cluster is not None:
+            authorize(self.cloudhsm, self._new_call(action, {"ClusterId": cluster}))
+            return
+
+        call = self._new_call(action, {})
+        authorize(self.cloudhsm, call)
+        for place, each, _ in self.cloudhsm.records.scan(CLUSTER):
+            authorize(self.cloudhsm, call._replace(params={"ClusterId": each}, place=place))
 
     def strictness(self, cluster: str | None = None) -> Strictness:
         """Return the strict mode of the server, or of a cluster, which may be stricter."""

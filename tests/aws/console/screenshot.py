@@ -64,8 +64,8 @@ def take_report(page: Page, folder: Path) -> None:
 
         page.goto(server.run("console").strip())
         page.get_by_role("link", name="Report").click()
-        page.get_by_text("OrderSigner.java").wait_for()
-        save(page, "report.png", 615)
+        page.get_by_text("OrderSigner.java").first.click()
+        save(page, "report.png", 555)
 
 
 def add_clusters(server: Served) -> str:
@@ -106,11 +106,11 @@ def take_cluster(page: Page, home: Path) -> None:
         old_key.get_by_role("button", name="Delete key").click()
         page.get_by_text("is deleted").wait_for()
         page.reload()
-        save(page, "console-keys.png", 900)
+        save(page, "console-keys.png", 850)
 
         page.get_by_role("link", name="Audit log").click()
         page.get_by_text("Only refusals").wait_for()
-        save(page, "console-audit-log.png", 679)
+        save(page, "console-audit-log.png", 630)
 
 
 def main() -> None:

@@ -21,6 +21,19 @@ pytestmark = needs("chromium")
 
 REGION = "ap-southeast-2"  # no other test creates clusters here
 
+TEN_FINDINGS = (
+    "ecdsa-p1363",
+    "key-without-label",
+    "unsupported-algorithm",
+    "too-much-data",
+    "gcm-iv-not-read",
+    "software-key-in-init",
+    "fips-triple-des",
+    "fips-pkcs1-encryption",
+    "null-encoding",
+    "any-principal",
+)
+
 _WRAPPED_TEXTS = """part => {
     const walker = document.createTreeWalker(part, NodeFilter.SHOW_TEXT);
     const wrapped = [];
@@ -153,10 +166,16 @@ def test_long_report_and_key_fit_every_width(container, browser):
     page.goto(container.run("console").strip())
     expect(page.get_by_text("Strict mode: off")).to_be_in_viewport()
     page.get_by_role("link", name="Report").click()
+    page.get_by_text("how many HSMs they take").click()
     page.get_by_label("Requests a second").fill("2000")
     page.get_by_role("button", name="Count HSMs").click()
-    page.get_by_text("2 more").click()
+    expect(page.get_by_role("table")).to_be_visible()
+    require_room(page)
+
+    page.get_by_text("key-without-label", exact=True).click()
+    page.get_by_text("2 more", exact=True).click()
     expect(page.get_by_text("Signer.java:4")).to_be_visible()
+    page.evaluate("document.querySelectorAll('details').forEach(each => each.open = true)")
     require_room(page)
 
     page.get_by_role("link", name="Clusters").click()
@@ -168,6 +187,36 @@ def test_long_report_and_key_fit_every_width(container, browser):
     page.get_by_role("link", name="Audit log").click()
     page.get_by_text("Generate key pair").first.click()
     require_room(page)
+
+
+def test_report_of_ten_findings_is_scanned_opened_and_cleared(container, browser):
+    container.run_here("report", "--clear")
+    with closing(StoredCounts(container.home / SERVICE)) as uses:
+        uses.counter(Observation("sign", "RSA 2048"))[0] += 1
+        for name in TEN_FINDINGS:
+            uses.counter(Observation(name, "", "com.example.shop.OrderSigner.sign(OrderSigner.java:42)"))[0] += 1
+
+    page = browser.new_page(viewport={"width": 1280, "height": 800})
+    page.set_default_timeout(PATIENCE * 1000)
+    page.goto(container.run("console").strip())
+    page.get_by_role("link", name="Report").click()
+
+    lines = page.locator(".finding > summary")
+    expect(lines).to_have_count(len(TEN_FINDINGS))
+    expect(page.get_by_role("region", name="Summary")).to_be_in_viewport(ratio=1)
+    assert page.evaluate("document.documentElement.scrollHeight") < 1200
+    for line in lines.all():
+        assert "OrderSigner.java:42" in line.inner_text()
+        assert wrapped_texts(line) == []
+
+    remedy = page.get_by_text("Remedy", exact=True).first
+    expect(remedy).to_be_hidden()
+    lines.first.press("Enter")
+    expect(remedy).to_be_visible()
+
+    page.get_by_role("button", name="Clear report").click()
+    expect(page.get_by_role("status")).to_contain_text("You cleared the report.")
+    expect(lines).to_have_count(0)
 
 
 def test_only_a_long_label_wraps_in_the_list_of_keys(container, browser):

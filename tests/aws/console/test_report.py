@@ -7,13 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from aws.console.visitor import Visitor, logged_in, text
+from aws.console.visitor import Visitor, denied, logged_in, text
 from bridge.engine import Attribute, Role
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
+from bridge.production.collection import collect
 from bridge.store.disk.layout import SERVICE, set_strictness
-from bridge.store.home.stored_counts import StoredCounts
+from bridge.store.home.stored_counts import StoredCounts, read_uses
 from support.aws.account import ACCOUNT, REGION
 from support.aws.customer import Customer, add_alice, session_in
 from support.cli.command import run
@@ -66,6 +67,15 @@ def test_report_shows_a_finding_with_remedy_place_and_source(customer, visitor, 
     assert "sign RSA 2048 1,234" in text(answer)
 
 
+def test_summary_counts_the_findings_under_each_heading(customer, visitor):
+    for name in (REFUSED.name, "ecdsa-p1363", "gcm-iv-not-read"):
+        record(customer.folder / SERVICE, name)
+
+    summary = visitor.read("/report").partition("Clear report")[0]
+
+    assert "This would fail in production. AWS refuses : 2 Data that nobody can decrypt : 1" in summary
+
+
 def test_report_shows_every_row_of_the_table(customer, visitor):
     for name in FINDINGS:
         record(customer.folder / SERVICE, name)
@@ -89,14 +99,14 @@ def test_report_has_all_places_as_text(customer, visitor, cluster):
 
     answer = visitor.http.get("/console/report")
 
-    assert text(answer).count("<img src=x>`a`\\u202e") == 6
+    assert text(answer).count("<img src=x>`a`\\u202e") == 7  # the detail, each place, and the first place again
     assert "<img" not in answer.text
 
 
 def test_report_counts_the_hsms_for_a_rate(customer, visitor, cluster):
     record(customer.home(cluster), "sign", "RSA 2048")
 
-    assert re.search(r"sign RSA 2048 1 \d+ \w+", visitor.read("/report?rate=5000"))
+    assert re.search(r"sign RSA 2048 1 \d+ HSMs AWS documents this", visitor.read("/report?rate=5000"))
     assert "sign RSA 2048 1 more than 28" in visitor.read("/report?rate=999999999")
 
 
@@ -139,6 +149,67 @@ def test_administrator_of_another_account_sees_neither_report(customer, cluster)
 
     assert stranger.http.get("/console/report").status_code == 403
     assert stranger.http.get(f"/console/clusters/{cluster}/report").status_code == 404
+
+
+def names_in(folder: Path) -> set[str]:
+    """Return the names of what a folder's own counts have."""
+    return {each.name for each in read_uses(folder)}
+
+
+def test_clearing_the_homes_report_clears_all_of_it(customer, visitor, cluster):
+    record(customer.home(cluster), REFUSED.name)
+    record(customer.folder / SERVICE, "any-principal")
+
+    page = text(visitor.submit("/report", "clear"))
+
+    assert "You cleared the report." in page
+    assert "No key was used" in page
+    assert not collect(customer.folder)
+
+
+@pytest.mark.parametrize("is_of_init", [True, False])
+def test_clearing_a_clusters_report_leaves_the_rest(home, is_of_init):
+    customer = Customer(home)
+    (of_init,) = customer.hsm.homes.all()
+    other = customer.active_cluster()
+    folders = {of_init: home, other: customer.home(other), "api": home / SERVICE}
+    for folder in folders.values():
+        record(folder, REFUSED.name)
+    cleared = of_init if is_of_init else other
+
+    answer = logged_in(customer).submit(f"/clusters/{cleared}/report", "clear")
+
+    assert "You cleared the report." in text(answer)
+    assert [name for name, folder in folders.items() if REFUSED.name not in names_in(folder)] == [cleared]
+
+
+@pytest.mark.parametrize("action", ["cloudhsm:ModifyCluster", "cloudhsm:Connect"])
+@pytest.mark.parametrize("page", ["/report", "/clusters/{}/report"])
+def test_clearing_needs_to_see_and_to_modify_each_cluster(customer, cluster, page, action):
+    record(customer.home(cluster), REFUSED.name)
+    user = denied(customer, action, Resource=arn(cluster))
+
+    answer = user.submit(page.format(cluster), "clear")
+
+    assert f"not authorized to perform: {action}" in text(answer)
+    assert "Clear report" not in text(answer)
+    assert REFUSED.name in names_in(customer.home(cluster))
+
+
+def test_clearing_needs_a_form_of_this_login(customer, visitor, cluster):
+    record(customer.home(cluster), REFUSED.name)
+
+    assert visitor.http.post("/console/report", data={"do": "clear", "token": "old"}).status_code == 403
+    assert REFUSED.name in visitor.read("/report?do=clear")
+
+
+def test_administrator_of_another_account_clears_neither_report(customer, cluster):
+    record(customer.home(cluster), REFUSED.name)
+    stranger = logged_in(customer, account="444455556666")
+
+    assert stranger.submit("/report", "clear").status_code == 403
+    assert stranger.submit(f"/clusters/{cluster}/report", "clear").status_code == 404
+    assert REFUSED.name in names_in(customer.home(cluster))
 
 
 @pytest.mark.parametrize(
