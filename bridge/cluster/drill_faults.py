@@ -6,6 +6,7 @@ The HSMs only have the mark :data:`MARK`. What fails is in a file of the home, a
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, field, replace
@@ -39,24 +40,40 @@ class Plan:
         throttled: the name of the operation that is throttled, if any.
         after: the number of such operations that pass before, in all threads together.
         threads: how many threads are throttled at most: the first, and those that come while it is.
+        pause: an account's logins are refused until it has had none for so many seconds.
         interrupted_use: the use of a session key, counted from 1, before which its HSM is lost; 0 for none.
         session_key_uses: the number of operations that have used one.
         client_keys: the handles of software keys that a client has imported by itself, for one operation.
         tries: by operation and thread, how often it was tried.
         victims: by thread, how often it was throttled.
         refused_logins: by user.
+        last_refusals: by user, the time of the last one. All processes of a machine share the monotonic clock.
+        longest_pauses: by user, the most seconds between two refusals before the lock.
     """
 
     throttled: str = ""
     after: int = 0
     threads: int = 0
     refuses_logins: bool = False
+    pause: float = 0.0
     interrupted_use: int = 0
     session_key_uses: int = 0
     client_keys: list[int] = field(default_factory=list)
     tries: dict[str, dict[str, int]] = field(default_factory=dict)
     victims: dict[str, int] = field(default_factory=dict)
     refused_logins: dict[str, int] = field(default_factory=dict)
+    last_refusals: dict[str, float] = field(default_factory=dict)
+    longest_pauses: dict[str, float] = field(default_factory=dict)
+
+    @property
+    def refusals(self) -> int:
+        """The refused logins of all accounts."""
+        return sum(self.refused_logins.values())
+
+    @property
+    def has_admitted(self) -> bool:
+        """Whether a login has come that the drill did not refuse."""
+        return sum(self.tries.get("login", {}).values()) > self.refusals
 
     @property
     def most_refusals(self) -> int:
@@ -90,12 +107,35 @@ class Plan:
         self.session_key_uses += 1
         return self.session_key_uses == self.interrupted_use
 
-    def refuse_login(self, user: str) -> HsmError:
-        """Count a login, and return the refusal that a real HSM has for a wrong password."""
+    def is_refusing(self, user: str | None = None) -> bool:
+        """Return whether a user's login would be refused now; by default, whether anybody's would."""
+        if not self.refuses_logins or not self.last_refusals:
+            return self.refuses_logins
+
+        # Each account has its own pause. One that comes late shares the pause of the others.
+        last = max(self.last_refusals.values())
+        if user is not None:
+            last = self.last_refusals.get(user, last)
+        return time.monotonic() - last < self.pause
+
+    def check_login(self, user: str) -> None:
+        """Count a login that comes without a pause.
+
+        Raises:
+            HsmError: for such a login, the refusal that a real HSM has for a wrong password.
+        """
+        if not self.is_refusing(user):
+            return
+
+        now = time.monotonic()
+        pause = now - self.last_refusals.get(user, now)
+        self.last_refusals[user] = now
         self.refused_logins[user] = self.refused_logins.get(user, 0) + 1
         if self.refused_logins[user] > MAX_FAILED_LOGINS:
-            return locked_account()
-        return HsmError(ReturnCode.PIN_INCORRECT, "The drill refuses each password.")
+            raise locked_account()
+
+        self.longest_pauses[user] = max(pause, self.longest_pauses.get(user, 0.0))
+        raise HsmError(ReturnCode.PIN_INCORRECT, "The drill refuses each password.")
 
 
 def locked_account() -> HsmError:
@@ -170,7 +210,7 @@ def with_drill(hsms: HsmGroup, session: SessionState, name: str, operation: Call
                 role, user, *_ = arguments
                 # People type passwords as names, so the file gets only the numbers of real users.
                 known = hsms.first().find_user(role, user.lower())
-                raise plan.refuse_login(str(known.number) if known else "")
+                plan.check_login(str(known.number) if known else "")
             if plan.interrupts(name, _session_keys_among([*arguments, *keywords.values()], session)):
                 _lose_session_keys(session)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -29,7 +30,7 @@ FAULT_TIMEOUT = 30.0  # The fault ends after a call has run this many seconds, s
 _CALLS = 3
 _MAX_OPERATIONS = 50  # of one kind; each costs a call, and a throttled one the pauses of the retries
 _SECONDS_BETWEEN_CALLS = 0.1  # while a program pauses
-_REFUSING_SHARE = 0.1  # of the patience: logins are refused until the program has tried none for so long
+_PAUSES_IN_PATIENCE = 10  # logins are refused until the program has tried none for a tenth of the patience
 
 
 @dataclass
@@ -37,10 +38,12 @@ class Outcome:
     """The result of a drill.
 
     ``succeeded`` counts calls during the fault, and ``logins`` the refused logins. ``recovered`` is whether the program
-    worked again afterwards, and ``seconds`` is the time of calls and pauses until then. ``locked`` is whether a real
-    HSM would have locked an account, from which no program recovers. ``skipped`` operations met no fault.
-    ``interrupted`` calls failed when they lost their session keys midway. ``gave_up`` is whether the program retried a
-    refused login, and stopped before the lock. That counts as recovered: a shorter fault would have let it in.
+    worked again afterwards, and ``seconds`` is the time of calls and pauses until then. ``skipped`` operations met no
+    fault. ``interrupted`` calls failed when they lost their session keys midway.
+
+    ``refuse-login`` asks only whether a real HSM would have ``locked`` an account, so each other program has
+    ``recovered``. That includes one that ``gave_up``, and tried no login after the fault, and one that logged in but
+    ``stayed_broken``. ``advice`` says which pause or which patience was missing.
     """
 
     drill: str
@@ -54,6 +57,8 @@ class Outcome:
     skipped: int = 0
     interrupted: int = 0
     gave_up: bool = False
+    stayed_broken: bool = False
+    advice: str = ""
 
     @property
     def survived(self) -> bool:
@@ -64,18 +69,21 @@ class Outcome:
         text = f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded"
         if self.logins:
             text += f" and {self.logins} logins were tried"
+
         if self.locked:
             text += ", which locks the account"
-
-        if self.gave_up:
-            text += f"; then the program stopped trying, which protects its account ({self.seconds:.2f} s in all)."
+        elif self.gave_up:
+            text += "; then the program stopped trying, which protects its account"
+        elif self.stayed_broken:
+            text += "; the program paused, which protects its account, but it did not work again"
         elif self.recovered:
-            text += f"; afterwards the program worked ({self.seconds:.2f} s in all)."
+            text += "; afterwards the program worked"
         else:
-            text += f"; afterwards the program did not work again ({self.seconds:.2f} s in all)."
+            text += "; afterwards the program did not work again"
+        text += f" ({self.seconds:.2f} s in all)."
 
-        if self.logins and not self.recovered and not self.locked:
-            text += " If it pauses for longer, give the drill more patience."
+        if self.advice:
+            text += f" {self.advice}"
         if self.interrupted:
             text += " The HSM took a session key along in the middle of a call: begin anew, and make the key again."
         if self.skipped:
@@ -86,7 +94,13 @@ class Outcome:
         return text
 
 
-def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
+def drill(
+    cluster: Cluster,
+    name: str,
+    program: Callable[[], object],
+    patience: float = FAULT_TIMEOUT,
+    spelling: str = 'drill("refuse-login", call, patience={})',
+) -> Outcome:
     """Call a program before, during and after a fault. The fault is always removed at the end.
 
     The program's own AssertionErrors propagate, and so does any exception before the fault. ``restart`` comes before
@@ -97,8 +111,9 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
 
     Args:
         name: a key of ``DRILLS``.
-        patience: the fault ends when one call has run this many seconds. ``refuse-login`` also waits so long for the
-            program to work again, after it has refused logins until the program paused for a tenth of that time.
+        patience: the fault ends when one call has run this many seconds. ``refuse-login`` refuses logins until the
+            program pauses for a tenth of that time, and then waits up to the whole time for it to work again.
+        spelling: for advice, how the caller runs ``refuse-login`` with a patience of ``{}`` seconds.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an unknown drill.
@@ -109,7 +124,7 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
 
     with drill_lock(cluster.home):
         try:
-            outcome = _Drill(cluster, Outcome(name), program, patience).run()
+            outcome = _Drill(cluster, Outcome(name), program, patience, spelling).run()
         finally:
             order(cluster)
 
@@ -123,24 +138,26 @@ class _Drill:
     outcome: Outcome
     program: Callable[[], object]
     patience: float
+    spelling: str
 
     def run(self) -> Outcome:
         name = self.outcome.drill
         if name == "restart":
             has_met = self._restart()
         elif name == "refuse-login":
-            has_met = self._refuse_logins()
+            return self._refuse_logins()
         elif name == "throttle":
             has_met = self._throttle(self._usual_call())
         else:
             has_met = self._lose_hsms(self._usual_call())
 
         if not has_met:
-            missed = "did not log in" if name == "refuse-login" else "did not use the HSM"
-            raise AssertionError(
-                f"The program never met the drill {name}: it {missed}. Give the drill a call that does."
-            )
+            raise AssertionError(self._never_met("use the HSM"))
         return self.outcome
+
+    def _never_met(self, missed: str) -> str:
+        name = self.outcome.drill
+        return f"The program never met the drill {name}: it did not {missed}. Give the drill a call that does."
 
     def _usual_call(self) -> Plan:
         """Call the program without a fault, and return what it has done."""
@@ -158,38 +175,83 @@ class _Drill:
             self.outcome.recovered = len(self.outcome.errors) == errors
         return has_used_hsm or not self.outcome.survived
 
-    def _refuse_logins(self) -> bool:
-        """Refuse logins until the program locks its account or pauses, and wait for it; return whether it tried one."""
-        outcome = self.outcome
+    @property
+    def _pause(self) -> float:
+        """The seconds without a login that protect an account."""
+        return self.patience / _PAUSES_IN_PATIENCE
+
+    def _refuse_logins(self) -> Outcome:
+        """Refuse logins until the program locks an account or pauses."""
         # No call comes first: a program that has logged in does not do so again.
-        with self._fault(Plan(refuses_logins=True)) as call:
-            for _ in range(_CALLS):
-                call()
-            first_refusals = self._plan().most_refusals
-            if first_refusals or outcome.errors:
-                self._call_while_it_logs_in(call)
+        with self._fault(Plan(refuses_logins=True, pause=self._pause)) as call:
+            has_returned = self._call_while_refused(call)
 
-        refused = self._plan()
-        outcome.logins = sum(refused.refused_logins.values())
-        if refused.most_refusals >= MAX_FAILED_LOGINS:
-            outcome.locked = True
+        outcome = self.outcome
+        plan = self._plan()
+        outcome.logins = plan.refusals
+        outcome.locked = plan.most_refusals >= MAX_FAILED_LOGINS
+        outcome.recovered = not outcome.locked
+
+        if not outcome.logins:
+            later = f"To wait longer for a login, {self._more_patience(max(self.patience, FAULT_TIMEOUT))}"
+            raise AssertionError(f"{self._never_met('log in')} {later}")
+        if outcome.locked:
             outcome.errors = outcome.errors or [locked_account()]
-        elif outcome.logins:
-            self._recover(self.patience)
-            has_retried = refused.most_refusals > max(first_refusals, 1)
-            has_stopped = self._plan().tries["login"] == refused.tries["login"]
-            outcome.gave_up = has_retried and has_stopped and not outcome.recovered
-            outcome.recovered |= outcome.gave_up
-        return outcome.logins > 0
+            outcome.advice = self._advice_on_lock(plan)
+        # The test may go on to use its program. Only time tells one that has given up from one that pauses.
+        elif not (has_returned and plan.has_admitted) and not self._works_again(self.patience):
+            outcome.stayed_broken = self._plan().has_admitted
+            outcome.gave_up = not outcome.stayed_broken
+            outcome.advice = (
+                f"To wait longer than {self.patience:g} s for it to work, {self._more_patience(self.patience)}"
+            )
+        return outcome
 
-    def _call_while_it_logs_in(self, call: Callable[[], None]) -> None:
-        def tries_again(before: Plan) -> bool:
-            call()
-            return self._plan().refused_logins != before.refused_logins
+    def _call_while_refused(self, call: Callable[[], bool]) -> bool:
+        """Call the program until it pauses or locks an account; return whether the last call succeeded."""
+        has_returned = False
 
-        while (plan := self._plan()).refuses_logins and plan.most_refusals < MAX_FAILED_LOGINS:
-            if not self._repeat_until(partial(tries_again, plan), self.patience * _REFUSING_SHARE):
-                return
+        def tries_login() -> bool:
+            nonlocal has_returned
+            before = self._plan().refusals
+            has_returned = call()
+            return self._plan().refusals > before
+
+        def has_begun() -> bool:
+            return tries_login() or bool(self._plan().refusals) or not self._plan().refuses_logins
+
+        if not any(has_begun() for _ in range(_CALLS)) and not self._repeat_until(has_begun, self._wait_for_login()):
+            return has_returned
+
+        while (plan := self._plan()).is_refusing() and plan.most_refusals < MAX_FAILED_LOGINS:
+            if not tries_login():
+                # With little patience, the drill's own sleep would count as the program's pause.
+                self._sleep(min(_SECONDS_BETWEEN_CALLS, self._pause / 2))
+        return has_returned
+
+    def _wait_for_login(self) -> float:
+        """Return the seconds within which the first login must come."""
+        # Less patience is the advice for short pauses, and must not make the drill miss the program.
+        seconds = max(self.patience, FAULT_TIMEOUT)
+        # A program whose calls succeed has usually logged in before the drill, and that mistake must show soon.
+        return seconds if self.outcome.errors else seconds / _PAUSES_IN_PATIENCE
+
+    def _advice_on_lock(self, plan: Plan) -> str:
+        locked = [user for user, refusals in plan.refused_logins.items() if refusals >= MAX_FAILED_LOGINS]
+        longest = min(plan.longest_pauses[user] for user in locked)
+        advice = (
+            f"Before the fifth login, the program must stop, or pause for {self._pause:g} s, a tenth of the drill's "
+            f"patience. Its longest pause was {math.floor(longest * 10) / 10:g} s."
+        )
+
+        # Half, because the measured pause includes the time of the calls, which differs from run to run.
+        enough = math.floor(longest / 2 * _PAUSES_IN_PATIENCE)
+        if enough:
+            advice += f" If that is enough in production, give the drill less patience: {self.spelling.format(enough)}."
+        return advice
+
+    def _more_patience(self, present: float) -> str:
+        return f"give the drill more patience, as in {self.spelling.format(math.ceil(2 * present))}."
 
     def _throttle(self, usual: Plan) -> bool:
         """Throttle each operation of the usual call in a call of its own; return whether one was met."""
@@ -202,7 +264,7 @@ class _Drill:
                 has_met = True
 
         self._round(Plan(), _CALLS - self.outcome.calls)
-        self._recover()
+        self.outcome.recovered = self._works_again()
         return has_met
 
     def _lose_hsms(self, usual: Plan) -> bool:
@@ -210,7 +272,7 @@ class _Drill:
         was_interrupted = self._interrupt(usual)
         identifiers = [hsm_lifecycle.membership_of(each).identifier for each in self.cluster.refreshed_hsms()]
         plans = [self._round(Plan(), _CALLS, lost) for lost in identifiers]
-        self._recover()
+        self.outcome.recovered = self._works_again()
 
         # An HSM that is lost counts nothing, so look at the calls after the fault too.
         has_used_hsm = any(plan.tries for plan in [*plans, self._plan()])
@@ -227,10 +289,10 @@ class _Drill:
             self.outcome.interrupted = len(self.outcome.errors)
         return has_met
 
-    def _recover(self, seconds: float = 0.0) -> None:
+    def _works_again(self, seconds: float = 0.0) -> bool:
         """Call the program after the fault until it works: a few times, and then for so many seconds."""
         works = partial(self._call, lambda: None)
-        self.outcome.recovered = any(works() for _ in range(_CALLS - 1)) or self._repeat_until(works, seconds)
+        return any(works() for _ in range(_CALLS - 1)) or self._repeat_until(works, seconds)
 
     def _repeat_until(self, attempt: Callable[[], bool], seconds: float) -> bool:
         """Return whether an attempt succeeds. The last one begins after the time is over."""
@@ -238,9 +300,12 @@ class _Drill:
         while time.monotonic() < deadline:
             if attempt():
                 return True
-            time.sleep(_SECONDS_BETWEEN_CALLS)
-            self.outcome.seconds += _SECONDS_BETWEEN_CALLS
+            self._sleep(_SECONDS_BETWEEN_CALLS)
         return attempt()
+
+    def _sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+        self.outcome.seconds += seconds
 
     def _round(self, plan: Plan, calls: int, lost: str = "") -> Plan:
         """Call the program during a fault, and return what it has done."""
@@ -250,15 +315,17 @@ class _Drill:
         return self._plan()
 
     @contextmanager
-    def _fault(self, plan: Plan, lost: str = "") -> Iterator[Callable[[], None]]:
-        """Inject a fault for the block, and yield a function that calls the program and counts the call."""
+    def _fault(self, plan: Plan, lost: str = "") -> Iterator[Callable[[], bool]]:
+        """Inject a fault for the block, and yield a function that counts a call and returns whether it succeeded."""
         self._begin(plan)
         if lost:
             set_faults(self.cluster, replace(MARK, unreachable=True), lost)
 
-        def call() -> None:
-            self.outcome.succeeded += self._call(fault.close)
+        def call() -> bool:
+            has_returned = self._call(fault.close)
+            self.outcome.succeeded += has_returned
             self.outcome.calls += 1
+            return has_returned
 
         with ExitStack() as fault:
             fault.callback(self._end_fault, lost)

@@ -113,10 +113,14 @@ class HsmRequests:
         if not patience > 0:
             raise ValueError(f"The patience of a drill is more than 0 seconds, not {patience:g}.")
 
+        # Java names a drill by its constant, and advice must be in the caller's language.
+        is_java = name.isupper()
+        spelling = "drill(Drill.REFUSE_LOGIN, call, Duration.ofSeconds({}))" if is_java else "drill refuse-login {}"
+
         name = name.lower().replace("_", "-")
         try:
             with closing(Cluster(self.home)) as cluster:
-                outcome = drill(cluster, name, self._call_program, min(patience, TIMEOUT_MAX))
+                outcome = drill(cluster, name, self._call_program, min(patience, TIMEOUT_MAX), spelling)
         except DrillStopped:
             return {}
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}

@@ -205,7 +205,8 @@ class Drilled {
 
     Outcome outcome = hsm.drill(Drill.REFUSE_LOGIN, call, Duration.ofSeconds(5));
 
-    assertFalse(outcome.recovered());
+    assertTrue(outcome.recovered(), outcome::toString);
+    assertTrue(outcome.toString().contains("stopped trying"), outcome::toString);
     assertTrue(outcome.errors().size() < 100, "There are at most ten calls a second");
     assertThrows(
         IllegalArgumentException.class, () -> hsm.drill(Drill.REFUSE_LOGIN, call, Duration.ZERO));

@@ -34,20 +34,21 @@ public enum Drill {
    */
   THROTTLE,
   /**
-   * The HSMs refuse all logins, as if the password were wrong, until the program pauses. Five lock
-   * the account, and those of background threads count too.
+   * The HSMs refuse all logins, as if the password were wrong, until the program pauses. The drill
+   * asks one question: could this program lock its account? Five refusals do that, in one call or
+   * in several, and on any thread or in any process. Give it a program that has not logged in yet.
    *
-   * <p>Give the drill a program that has not logged in yet. The drill refuses logins until the
-   * program has tried none for 3 seconds, a tenth of the patience. Then it waits up to 30 seconds
-   * for a call to succeed. The program has {@link Outcome#recovered} in two cases:
+   * <p>The program has {@link Outcome#recovered} if it pauses or gives up before its fifth login. A
+   * pause is 3 seconds, a tenth of the patience, without a login to that account. It may be inside
+   * a call, and time that the program spends on other work counts too. For shorter pauses, pass
+   * <i>less</i> patience. A program with long pauses and no limit on its tries passes, although a
+   * longer fault would lock its account. More patience shows that.
    *
-   * <ul>
-   *   <li>It pauses for 3 to 30 seconds before its fifth login, and then works.
-   *   <li>It tries again after the drill's first three calls, but gives up before its fifth login.
-   * </ul>
+   * <p>After the pause, the drill waits up to the patience for a call to succeed, so that the test
+   * can go on to use the program. That changes the outcome's sentence, and not the verdict.
    *
-   * <p>A program with long pauses and no limit on its tries passes, although a longer fault would
-   * lock its account. More patience shows that.
+   * <p>The drill waits 3 seconds for the first login, or 30 if calls fail meanwhile. More patience
+   * lengthens both.
    */
   REFUSE_LOGIN,
   /**

@@ -8,8 +8,8 @@ import java.util.List;
  * @param calls the number of calls during the fault
  * @param succeeded how many of them returned
  * @param errors the exceptions of all calls that failed
- * @param recovered whether the program worked again after the fault; also true if it retried a
- *     refused login, and then stopped before its account was locked
+ * @param recovered whether the program worked again after the fault; for {@link
+ *     Drill#REFUSE_LOGIN}, whether it paused or gave up before its account was locked
  * @param seconds the time of all calls and pauses until then
  * @param logins the number of refused logins
  * @param sentence all of this in words, for the message of an assertion

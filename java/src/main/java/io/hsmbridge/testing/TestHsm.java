@@ -149,9 +149,9 @@ public interface TestHsm {
    *
    * @param drill the fault
    * @param program as for {@link #drill(Drill, Drill.Program)}
-   * @param patience the fault ends when one call has run so long. {@link Drill#REFUSE_LOGIN} also
-   *     waits so long for the program to work again, after it has refused logins until the program
-   *     paused for a tenth of that time.
+   * @param patience the fault ends when one call has run so long. {@link Drill#REFUSE_LOGIN} asks
+   *     for a pause of a tenth of that time, so a program with shorter pauses than 3 seconds needs
+   *     less patience. It then waits up to the whole time for the program to work again.
    * @return how the program did
    * @throws AssertionError if the program never met the fault, or failed before it
    * @throws IllegalArgumentException unless the patience is positive
