@@ -21,7 +21,7 @@ from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.state.membership import NO_FAULTS, Faults, Power
-from bridge.engine.state.session import SessionState
+from bridge.engine.state.session import KeyEnd, SessionState
 from bridge.store.disk.errors import translate_errors
 from bridge.system.files import OWNER_ONLY
 
@@ -171,6 +171,11 @@ def _is_marked(hsms: HsmGroup) -> bool:
     return any(hsm.membership.faults.fail == MARK.fail for hsm in hsms.all() if hsm.membership.power is Power.ON)
 
 
+def cause_of_loss(hsms: HsmGroup) -> KeyEnd:
+    """Return why the session keys of an unreachable HSM end."""
+    return KeyEnd.DRILL if _is_marked(hsms) else KeyEnd.LOST_HSM
+
+
 def end_abandoned_drill(hsms: HsmGroup) -> None:
     """If the process of a drill has ended, remove its marks, which brings a lost HSM back."""
     if not _is_marked(hsms):
@@ -193,7 +198,7 @@ def _session_keys_among(arguments: Iterable[object], session: SessionState) -> s
 def _lose_session_keys(session: SessionState) -> None:
     """Destroy all of them: a program cannot choose the HSM of a session key, so one HSM may have had them all."""
     for key in session.all():
-        session.remove(key.handle)
+        session.remove(key.handle, KeyEnd.DRILL)
     session.program.forget_requests()
 
 

@@ -17,6 +17,7 @@ from bridge.engine.state.membership import Membership, Power
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import AS_AWS
+from bridge.store.formats.records import object_name
 from bridge.store.home.hsms import hsm_folders, keep_files, remove_files
 from bridge.store.home.opening import read_master_key
 from bridge.store.home.presence import revoke_logins
@@ -84,8 +85,8 @@ class Checkpoints:
             self._announce([*self._levels, Level(self._next_revision())])
             self._checkpoints.append(checkpoint)
 
-    def restore(self) -> None:
-        """Return to the last checkpoint, and drop it.
+    def restore(self) -> set[int]:
+        """Return to the last checkpoint, and drop it. The result has the persistent keys that this removes.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` if there is none; ``DEVICE_REMOVED`` if the files of one of its HSMs are gone.
@@ -94,9 +95,10 @@ class Checkpoints:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no checkpoint to restore: save one first.")
 
         with self._locked():
-            self._return_to(self._checkpoints[-1])
+            removed = self._return_to(self._checkpoints[-1])
             self._announce(self._levels[:-1])
             self._checkpoints.pop()
+        return removed
 
     def reset(self) -> None:
         """Return to the state at construction. The checkpoints stay, so that a later restore undoes this too.
@@ -108,6 +110,10 @@ class Checkpoints:
             self._return_to(self._checkpoints[0])
             *earlier, last = self._levels
             self._announce([*earlier, last._replace(resets=last.resets + 1)])
+
+    def began_with(self, handle: int) -> bool:
+        """Return whether the state at construction has a key."""
+        return any(object_name(handle) in hsm.rows for hsm in self._checkpoints[0].hsms.values())
 
     def close(self) -> None:
         """Forget the checkpoints, and leave the cluster as it is. Closing twice is harmless."""
@@ -137,13 +143,14 @@ class Checkpoints:
     def _needed_folders(self) -> set[Path]:
         return {folder for checkpoint in self._checkpoints for folder in checkpoint.hsms}
 
-    def _return_to(self, checkpoint: Checkpoint) -> None:
+    def _return_to(self, checkpoint: Checkpoint) -> set[int]:
         if deleted := checkpoint.hsms.keys() - self._hsms.keys():
             folder = deleted.pop()
             raise HsmError(ReturnCode.DEVICE_REMOVED, f"The HSM in {folder} cannot come back: its files were deleted.")
 
+        removed = set[int]()
         for folder, snapshot in checkpoint.hsms.items():
-            self._hsms[folder].rewind(snapshot)
+            removed |= self._hsms[folder].rewind(snapshot)
         self._restore_memberships(checkpoint)
         self._write_files(checkpoint.files)
         users = {user for folder in checkpoint.hsms for user in self._hsms[folder].users}
@@ -153,6 +160,7 @@ class Checkpoints:
             self._hsms.pop(folder).close()
             keep_files(folder, False)
             remove_files(folder)
+        return removed
 
     def _restore_memberships(self, checkpoint: Checkpoint) -> None:
         """Give each HSM its earlier power and faults, and remove the newer HSMs from the cluster."""

@@ -80,7 +80,8 @@ class HsmRequests:
             case ["save"]:
                 self._checkpoints.save()
             case ["restore"]:
-                self._checkpoints.restore()
+                if removed := self._checkpoints.restore():
+                    return {"removed": " ".join(map(str, sorted(removed)))}
             case ["reset"]:
                 self._checkpoints.reset()
                 self._operations.restart()

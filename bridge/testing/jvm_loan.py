@@ -13,8 +13,10 @@ import jpype
 from bridge.client.machine_files import property_of
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
+from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.jvm import host
 from bridge.jvm.signals import handle_signals
+from bridge.store.home.creation import FIRST_HANDLE
 from bridge.testing.hsm import TemporaryHsm
 
 if TYPE_CHECKING:
@@ -36,18 +38,28 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
     The variables cannot do that, because a JVM keeps those that it has started with.
     """
 
-    def __init__(self, hsm: TemporaryHsm, production: str, class_path: Sequence[str], *, is_marked: bool) -> None:
+    def __init__(
+        self,
+        hsm: TemporaryHsm,
+        production: str,
+        class_path: Sequence[str],
+        *,
+        is_marked: bool,
+        skipped_handles: int = 0,
+    ) -> None:
         """Prepare the loan.
 
         Args:
             production: names hsmbridge.properties and the twin; empty without that file. Tests with the same value
                 share providers.
             is_marked: whether to replace a provider that the project has registered for the default HSM.
+            skipped_handles: how many handles the HSM has left to the keys of earlier tests.
         """
         self._hsm = hsm
         self._production = production
         self._class_path = class_path
         self._is_marked = is_marked
+        self._skipped_handles = skipped_handles
         self._java: Any = None
         self._provider: Any = None
         self._undo = ExitStack()
@@ -128,13 +140,17 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         # As under JUnit, hsmbridge.properties says whether production has the variables.
         has_variables = not self._production or hsm.properties.environment_login
         variables = hsm.login_variables if has_variables else {}
-        self._java.begin(str(hsm.home), jpype.JClass("java.util.HashMap")(variables))
+        self._java.begin(str(hsm.home), jpype.JClass("java.util.HashMap")(variables), self._is_of_earlier_test)
         self._undo.callback(self._end_in_java)
         for name, path in hsm.files.items():
             jpype.JClass("java.lang.System").setProperty(property_of(name), str(path))
 
         host.loans.append(host.Served(hsm.home.resolve(), None, None, self._undo.close))
         self._undo.callback(host.loans.clear)
+
+    def _is_of_earlier_test(self, handle: int) -> bool:
+        is_older = handle % HANDLES_PER_HSM < FIRST_HANDLE + self._skipped_handles
+        return is_older and not self._hsm.checkpoints.began_with(handle)
 
     def _fixture(self, clusters: Clusters) -> _Fixture:
         from bridge.testing.moving_host import MovingHost

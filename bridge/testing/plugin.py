@@ -419,7 +419,9 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         set_accepted(hsm.home, policy.declarations.accepted)
 
         is_marked = request.node.get_closest_marker("cloudhsm") is not None
-        loan = JvmLoan(hsm, production, class_path(request.config), is_marked=is_marked)
+        loan = JvmLoan(
+            hsm, production, class_path(request.config), is_marked=is_marked, skipped_handles=skipped_handles
+        )
         request.node.stash[_LOAN] = loan
         with _judged(request, policy, hsm.observations), loan:
             yield hsm

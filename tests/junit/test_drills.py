@@ -28,5 +28,12 @@ def test_logins_that_real_libraries_retry(junit, tmp_path):
 
     run = JUnit(junit.release, classes, jars, tmp_path).run("RetriedLogins", spring=True, file=FILE)
 
-    assert run.failures() == {}
+    assert not run.failures(), run.failures()
     assert run.count() == 10
+
+
+def test_only_a_key_that_the_rollback_has_removed_is_blamed_on_it(junit):
+    run = junit.run("EndedKeys", file=FILE)
+
+    assert not run.failures(), run.failures()
+    assert run.count() == 8

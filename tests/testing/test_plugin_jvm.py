@@ -166,6 +166,18 @@ def test_static_initializer(cloudhsm, program, turn):
         with pytest.raises(Exception, match="a key ends with the test"):
             program.sign(once.GENERATED)
 
+    keys = JClass("java.security.KeyStore").getInstance("CloudHSM")
+    keys.load(None, None)
+    keys.getKey("receipts", None).destroy()
+    with pytest.raises(Exception, match=r"it was destroyed.*somebody else.$"):
+        program.sign(once.DECLARED)
+
+    own = program.generate()
+    once.PROVIDER.logout()
+    program.login(once.PROVIDER, "batch:batch-password")
+    with pytest.raises(Exception, match=r"its session ended.*somebody else.$"):
+        program.sign(own)
+
 
 @without_file
 def test_static_provider_needs_its_file(program):

@@ -240,12 +240,9 @@ class Context(Observer):
         self.hsm.refresh()
         obj = self.hsm.get(handle)
         if obj is None or not (viewer is None or is_visible(obj, viewer)):
-            # The message does not reveal which case it is.
-            raise HsmError(
-                ReturnCode.OBJECT_HANDLE_INVALID,
-                f"There is no key 0x{handle:016x} for this user: "
-                "it was destroyed, its session ended, or it belongs to somebody else.",
-            )
+            # Of other keys than the session's own, the message does not reveal which case it is.
+            why = self.session.end_of(handle) or "it was destroyed, its session ended, or it belongs to somebody else."
+            raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, f"There is no key 0x{handle:016x} for this user: {why}")
         return obj
 
     @contextmanager

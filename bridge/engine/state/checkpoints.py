@@ -13,7 +13,7 @@ from typing import NamedTuple
 from weakref import WeakKeyDictionary, WeakSet
 
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.state.session import SavedKeys, SessionState
+from bridge.engine.state.session import KeyEnd, SavedKeys, SessionState
 from bridge.typing_override import override
 
 _Saved = WeakKeyDictionary[SessionState, SavedKeys]
@@ -73,15 +73,15 @@ class SessionCheckpoints(Locking):
 
             # With another first checkpoint, the maker of the known ones has gone without returning to them.
             if 0 < kept < len(known):
-                self._return_to(self._saved[kept])
+                self._return_to(self._saved[kept], KeyEnd.ROLLBACK)
             del self._saved[kept:]
             if kept and stack.levels[kept - 1].resets != known[kept - 1].resets:
-                self._return_to(self._saved[0])
+                self._return_to(self._saved[0], KeyEnd.RESET)
 
             for level in stack.levels[kept:]:
                 self._saved.append(_Saved({session: session.save_keys() for session in self._sessions}))
                 if level.resets:
-                    self._return_to(self._saved[0])
+                    self._return_to(self._saved[0], KeyEnd.RESET)
 
             self._follow_restart(stack)
             self._stack = stack
@@ -91,9 +91,9 @@ class SessionCheckpoints(Locking):
         for session in self._sessions:
             session.is_restarting = stack.restart == stack.revision
             if stack.restart > self._stack.revision:
-                session.restore_keys(SavedKeys({}, {}))
+                session.restore_keys(SavedKeys({}, {}), KeyEnd.RESTART)
                 session.program.forget_requests()
 
-    def _return_to(self, saved: _Saved) -> None:
+    def _return_to(self, saved: _Saved, end: KeyEnd) -> None:
         for session in self._sessions:
-            session.restore_keys(saved.get(session, SavedKeys({}, {})))
+            session.restore_keys(saved.get(session, SavedKeys({}, {})), end)

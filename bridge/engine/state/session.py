@@ -6,6 +6,7 @@ import secrets
 import threading
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
+from enum import StrEnum
 from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -35,6 +36,22 @@ class Presence(Protocol):
 
     def close(self) -> None:
         """End all logins of this process. In a fork of it, the logins stay with the parent."""
+
+
+class KeyEnd(StrEnum):
+    """Why a session key has ended without the program's doing, in the words of the refusal of its next use."""
+
+    LOST_HSM = "it was a session key, and its HSM was lost. Create it again after this error, or make it persistent."
+    DRILL = (
+        "it was a session key, and the drill has ended it, as the loss of its HSM does. "
+        "Create it again after this error, or make it persistent."
+    )
+    RESTART = (
+        "the drill has ended it. A restart ends all session keys. "
+        "Make this one persistent, or let the drill's call run the start-up code that unwraps it."
+    )
+    RESET = "it was a session key, and the test has reset the HSM."
+    ROLLBACK = "it was a session key, and a rollback has removed it."  # Java's RefusalTexts knows these words
 
 
 class SavedKeys(NamedTuple):
@@ -67,6 +84,7 @@ class SessionState(Locking):
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
         self._counted_in: dict[int, SessionKeyCount] = {}
+        self._ends: dict[int, KeyEnd] = {}
         self._challenge: bytes | None = None
         renew_locks_in_forks(self)
 
@@ -146,6 +164,10 @@ class SessionState(Locking):
         """Return a session key."""
         return self._keys.get(handle)
 
+    def end_of(self, handle: int) -> KeyEnd | None:
+        """Return why a session key has ended, unless the program has destroyed it or logged out."""
+        return self._ends.get(handle)
+
     def all(self) -> Sequence[HsmObject]:
         """Return all session keys."""
         with self._lock:
@@ -171,9 +193,11 @@ class SessionState(Locking):
                     self._counted_in[obj.handle] = count
             self._bump_version()
 
-    def remove(self, handle: int) -> None:
-        """Remove a session key, if it still exists."""
+    def remove(self, handle: int, end: KeyEnd | None = None) -> None:
+        """Remove a session key, if it still exists. ``end`` is the cause, unless that is the program."""
         with self._lock:
+            if end is not None:
+                self._ends[handle] = end
             self._keys.pop(handle, None)
             self._observe_ends([handle], by_program=True)
             count = self._counted_in.pop(handle, None)
@@ -186,7 +210,7 @@ class SessionState(Locking):
         with self._lock:
             return SavedKeys(dict(self._keys), dict(self._counted_in))
 
-    def restore_keys(self, saved: SavedKeys) -> None:
+    def restore_keys(self, saved: SavedKeys, end: KeyEnd) -> None:
         """Replace the session keys with those saved ones that the present user owns. The report stays as it is."""
         with self._lock:
             user = self.user
@@ -195,11 +219,14 @@ class SessionState(Locking):
                 keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == user.name}
 
             for handle in self._keys.keys() - keys.keys():
+                self._ends[handle] = end
                 self._observe_ends([handle], by_program=False)
                 if handle in self._counted_in:
                     self._counted_in.pop(handle).discard(handle)
 
             restored = keys.keys() - self._keys.keys()
+            for handle in restored:
+                self._ends.pop(handle, None)
             for handle in restored & saved.counted_in.keys():
                 self._counted_in[handle] = saved.counted_in[handle]
                 self._counted_in[handle].add(keys[handle])

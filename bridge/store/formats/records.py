@@ -57,6 +57,11 @@ def object_name(handle: int) -> bytes:
     return KEY + handle.to_bytes(8, "big")
 
 
+def handle_in(name: bytes) -> int:
+    """Return the handle in the name of a key's record."""
+    return int.from_bytes(name.removeprefix(KEY), "big")
+
+
 def user_name(role: str, name: str) -> bytes:
     """Return the name of a user's record."""
     return USER + f"{role} {name}".encode()
@@ -93,8 +98,7 @@ def decode(name: bytes, readable: bytes, secret: bytes) -> Record:
         KeyError, TypeError, ValueError: for an unknown kind or field.
     """
     if name.startswith(KEY):
-        handle = int.from_bytes(name.removeprefix(KEY), "big")
-        return decode_object(handle, readable, secret)
+        return decode_object(handle_in(name), readable, secret)
     if name.startswith(USER):
         role, user = name.removeprefix(USER).decode().split(" ")
         return decode_user(role, user, secret)

@@ -45,7 +45,7 @@ from bridge.system.files import make_private_folder, remove_folder, replace
 from bridge.system.locks import PathLock
 from bridge.system.users import restrict
 
-_FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
+FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
 
 
 class _NewHome(NamedTuple):
@@ -262,6 +262,6 @@ def _write_empty_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int 
             sealed = sealer.seal(name, 1, readable_part, secret)
             connection.execute(INSERT, (name, 1, readable_part, sealed))
 
-        first_handle = number * HANDLES_PER_HSM + _FIRST_HANDLE
+        first_handle = number * HANDLES_PER_HSM + FIRST_HANDLE
         ledger = Ledger(sealer).seal(1, first_handle, {name: 1 for name, _, _ in records})
         connection.execute("INSERT INTO hsm VALUES (?, ?, ?, ?)", (sealer.home_id, 1, first_handle, ledger))

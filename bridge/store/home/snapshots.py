@@ -17,7 +17,7 @@ from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Record
 from bridge.store.database.records import NEVER_HERE, Row
 from bridge.store.database.storage import SqlTransaction
-from bridge.store.formats.records import CHECKPOINTS_NAME, MEMBERSHIP_NAME
+from bridge.store.formats.records import CHECKPOINTS_NAME, KEY, MEMBERSHIP_NAME, handle_in
 from bridge.store.home.opening import open_storage
 from bridge.system.closing import close_on_error
 
@@ -74,19 +74,24 @@ class Snapshots:
         self._rows_generation = self._generation
         return Snapshot(self._generation, self._rows, self.membership)
 
-    def rewind(self, snapshot: Snapshot) -> None:
-        """Give the HSM the keys, certificates, users, quorum tokens and settings of a snapshot."""
+    def rewind(self, snapshot: Snapshot) -> set[int]:
+        """Give the HSM the keys, certificates, users, quorum tokens and settings of a snapshot.
+
+        Returns:
+            The handles of the keys that this removes.
+        """
         self.refresh()
         if self._rows is snapshot.rows:
             last_equal = self._rows_generation
         else:
             last_equal = snapshot.generation
         if last_equal == self._generation:
-            return
+            return set()
 
         with self._storage.transaction() as transaction:
             self.refresh()
-            for name, row in self._rows_since(last_equal).items():
+            changed = self._rows_since(last_equal)
+            for name, row in changed.items():
                 self._write_back(transaction, name, snapshot.rows.get(name), row)
 
         self._rows = snapshot.rows
@@ -95,6 +100,7 @@ class Snapshots:
         else:
             self._rows_generation = self._generation
         self.refresh()
+        return {handle_in(name) for name, row in changed.items() if _is_key(row) and name not in snapshot.rows}
 
     def _write_back(self, transaction: SqlTransaction, name: bytes, old: Row | None, new: Row) -> None:
         if old is None:
@@ -144,6 +150,11 @@ class Snapshots:
         if not changes.complete:
             users |= self.users - changes.users.keys()
         self.users = users
+
+
+def _is_key(row: Row) -> bool:
+    name, _, _, sealed = row
+    return bool(name.startswith(KEY)) and sealed is not None
 
 
 def _was_never_here(row: Row) -> bool:

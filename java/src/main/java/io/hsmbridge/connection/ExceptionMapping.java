@@ -197,7 +197,7 @@ public final class ExceptionMapping {
       // Another thread or program has destroyed the key. Programs drop a cached key on this class
       // and these words.
       return new KeyUsageException(
-          "Key not found. " + message + adviceAfter(Problem.MISSING_KEY), e);
+          "Key not found. " + message + Environments.current().adviceOnMissingKey(e), e);
     }
 
     if (code == ReturnCodes.PIN_INCORRECT || code == ReturnCodes.PIN_LOCKED) {

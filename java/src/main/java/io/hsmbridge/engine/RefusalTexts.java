@@ -1,5 +1,9 @@
 package io.hsmbridge.engine;
 
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * Recognizes the errors that only their words tell apart. No other class decides by the words of a
  * message.
@@ -10,7 +14,22 @@ package io.hsmbridge.engine;
  */
 public final class RefusalTexts {
 
+  private static final Pattern MISSING_KEY = Pattern.compile("There is no key 0x([0-9a-f]{16}) ");
+
   private RefusalTexts() {}
+
+  /** Returns the handle of the key that the HSM does not have. */
+  public static Optional<Long> missingKey(HsmException refusal) {
+    Matcher handle = MISSING_KEY.matcher(textOf(refusal));
+    return handle.find()
+        ? Optional.of(Long.parseUnsignedLong(handle.group(1), 16))
+        : Optional.empty();
+  }
+
+  /** Returns whether the missing key is a session key that a test's rollback has removed. */
+  public static boolean isRolledBack(HsmException refusal) {
+    return textOf(refusal).contains("a rollback has removed it");
+  }
 
   /**
    * Returns whether the daemon is too old to have the method. Its code for that is {@code

@@ -1,6 +1,7 @@
 package io.hsmbridge.environment;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
@@ -17,7 +18,6 @@ public interface Environment {
     WRONG_PASSWORD,
     NO_LOGIN,
     LOGIN_BESIDE_SYSTEM_LOGIN,
-    MISSING_KEY,
     LOST_CONNECTION
   }
 
@@ -58,4 +58,7 @@ public interface Environment {
 
   /** Returns the sentences that end a message, each after a space; they may be none. */
   String adviceAfter(Problem problem);
+
+  /** Returns the same for a missing key, if the end of an earlier test has removed it. */
+  String adviceOnMissingKey(HsmException refusal);
 }

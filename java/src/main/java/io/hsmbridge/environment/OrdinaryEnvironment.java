@@ -1,6 +1,7 @@
 package io.hsmbridge.environment;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
@@ -53,6 +54,11 @@ public final class OrdinaryEnvironment implements Environment {
 
   @Override
   public String adviceAfter(Problem problem) {
+    return "";
+  }
+
+  @Override
+  public String adviceOnMissingKey(HsmException refusal) {
     return "";
   }
 }

@@ -1,7 +1,11 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.context.JvmWide;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The earlier states of an HSM to which tests return. */
 public final class Checkpoints {
@@ -42,8 +46,15 @@ public final class Checkpoints {
       if (hsm.mode() == LoginMode.FIXTURE) {
         rollBack(jvm);
       }
-      hsm.control().restore();
+      removedKeys(hsm.home()).addAll(hsm.control().restore());
     }
+  }
+
+  /**
+   * Returns the handles of the persistent keys that rollbacks have removed, for all class loaders.
+   */
+  static Set<Long> removedKeys(Path home) {
+    return JvmWide.value("removed keys of " + home, ConcurrentHashMap::newKeySet);
   }
 
   /** A static initializer does not run again, so its provider stays until the class ends. */

@@ -1,6 +1,8 @@
 package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Identification;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 
 /** The environment during one test of pytest, whose process hosts this JVM and the test's HSM. */
 public final class PytestEnvironment implements Environment {
@@ -38,6 +41,7 @@ public final class PytestEnvironment implements Environment {
   private final boolean hasFile;
   private final boolean hasFixtureProvider;
   private final Map<String, String> variables;
+  private final LongPredicate isOfEarlierTest;
 
   /**
    * Describes a test.
@@ -46,12 +50,17 @@ public final class PytestEnvironment implements Environment {
    * @param hasFixtureProvider whether it has {@code cloudhsm_provider}, and so cannot choose
    *     another HSM
    * @param variables those of the login; the JVM's own are as old as the JVM
+   * @param isOfEarlierTest whether an earlier test has created the key with a handle
    */
   public PytestEnvironment(
-      boolean hasFile, boolean hasFixtureProvider, Map<String, String> variables) {
+      boolean hasFile,
+      boolean hasFixtureProvider,
+      Map<String, String> variables,
+      LongPredicate isOfEarlierTest) {
     this.hasFile = hasFile;
     this.hasFixtureProvider = hasFixtureProvider;
     this.variables = Map.copyOf(variables);
+    this.isOfEarlierTest = isOfEarlierTest;
   }
 
   /** Sets the environment of the running test; null after it. */
@@ -151,8 +160,13 @@ public final class PytestEnvironment implements Environment {
     if (!hasFile) {
       return problem == Problem.WRONG_PASSWORD ? LACKS_FILE : "";
     }
-    return problem == Problem.MISSING_KEY
+    return ProgramLogsIn.adviceOnFile(problem, variables);
+  }
+
+  @Override
+  public String adviceOnMissingKey(HsmException refusal) {
+    return RefusalTexts.missingKey(refusal).filter(isOfEarlierTest::test).isPresent()
         ? ENDED_KEY
-        : ProgramLogsIn.adviceOnFile(problem, variables);
+        : "";
   }
 }

@@ -2,6 +2,7 @@ package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.context.JvmWide;
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.environment.OrdinaryEnvironment;
 import io.hsmbridge.locate.ClusterConfig;
@@ -72,10 +73,12 @@ public final class RestartEnvironment implements Environment {
 
   @Override
   public String adviceAfter(Problem problem) {
-    return problem == Problem.MISSING_KEY
-        ? " A restart ends all session keys. Make this one persistent, or let the drill's call run"
-            + " the start-up code that unwraps it."
-        : usual.adviceAfter(problem);
+    return usual.adviceAfter(problem);
+  }
+
+  @Override
+  public String adviceOnMissingKey(HsmException refusal) {
+    return usual.adviceOnMissingKey(refusal);
   }
 
   @Override

@@ -3,11 +3,14 @@ package io.hsmbridge.run;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.Provider;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -98,10 +101,24 @@ public abstract sealed class TestEnvironment implements Environment
 
   @Override
   public String adviceAfter(Problem problem) {
-    return switch (problem) {
-      case LOST_CONNECTION -> HsmCommand.causeOfDeath().map(cause -> " " + cause).orElse("");
-      case MISSING_KEY -> isAnnotated() ? UNDONE_KEY : "";
-      default -> adviceOnLogin(problem);
-    };
+    return problem == Problem.LOST_CONNECTION
+        ? HsmCommand.causeOfDeath().map(cause -> " " + cause).orElse("")
+        : adviceOnLogin(problem);
+  }
+
+  @Override
+  public String adviceOnMissingKey(HsmException refusal) {
+    Optional<Path> home = OpenHsms.annotatedHome();
+    if (home.isEmpty()) {
+      return "";
+    }
+
+    // Only the process that has held a session key knows how it ended.
+    boolean isUndone =
+        RefusalTexts.isRolledBack(refusal)
+            || RefusalTexts.missingKey(refusal)
+                .filter(Checkpoints.removedKeys(home.get())::contains)
+                .isPresent();
+    return isUndone ? UNDONE_KEY : "";
   }
 }
