@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 
 from bridge.engine.findings.ivs import UNREAD_IV
@@ -24,17 +25,17 @@ def folders_of(home: Path) -> list[Path]:
     return [home, *clusters_in(home).values(), *retired_folders(home), home / SERVICE]
 
 
-def collect(home: Path, run: str = "", *, take: bool = False) -> Counter[Observation]:
+def collect(home: Path, run: str = "", *, take: bool = False, only: Sequence[Path] = ()) -> Counter[Observation]:
     """Return the observations in all :func:`folders_of` a home, and with ``take`` count anew from here.
 
-    A named ``run`` gets its own, and those of programs that name no run.
+    A named ``run`` gets its own, and those of programs that name no run. ``only`` selects some of the folders.
 
     Raises:
         HsmError: if the disk fails.
     """
     observations = Counter[Observation]()
     with translate_errors(home):
-        for folder in folders_of(home):
+        for folder in only or folders_of(home):
             stored = _stored(folder, run, take=take)
             if Observation("login") in stored:  # not COMPLETE
                 observations[Observation("older-daemon")] = 1

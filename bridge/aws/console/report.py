@@ -25,7 +25,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     with translate_errors(scope.home):
         record_older_daemons(scope.folders)
 
-    report = report_of(collect(scope.home), rate)
+    report = report_of(collect(scope.home, only=scope.folders), rate)
     return {
         "cluster": scope.cluster,
         "report": report,

@@ -180,6 +180,7 @@ def test_clearing_a_clusters_report_leaves_the_rest(home, is_of_init):
     answer = logged_in(customer).submit(f"/clusters/{cleared}/report", "clear")
 
     assert "You cleared the report." in text(answer)
+    assert REFUSED.name not in text(answer)
     assert [name for name, folder in folders.items() if REFUSED.name not in names_in(folder)] == [cleared]
 
 

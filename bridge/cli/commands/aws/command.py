@@ -406,7 +406,8 @@ def console(timeout: float) -> None:
 
     You can also open /console, and log in with any user's access key. That user's IAM policy applies. To activate a
     cluster, log in to it or read its report, a user needs hsmbridge's own action cloudhsm:Connect. The whole report
-    needs a user of the first account, with that action on * and on every cluster.
+    needs a user of the first account, with that action on * and on every cluster. To clear a report, a user also needs
+    cloudhsm:ModifyCluster.
 
     A login ends after 12 idle hours, and a login to a cluster after 15 idle minutes.
     """
