@@ -21,8 +21,6 @@ VERBOSE = "HSMBRIDGE_REPORT_VERBOSE"
 _NOTHING_HAS_RUN = "  Either no program has run, or it has ended before it used a key of this HSM."
 
 _MAX_KINDS = 4
-_ROUTINE = ("login", "find")
-"""Every program does these, so they would hide its work in a short list."""
 
 _SPEEDS = {
     Evidence.DOCUMENTED: "by the speed that AWS publishes",
@@ -115,7 +113,7 @@ class _Text:
         """Yield what the run has done, needs and has not shown, in a line each."""
         report = self.report
         done = words.coverage(report) if report["verdict"] == "passes" else ""
-        work = [each for each in report["operations"] if each["operation"] not in _ROUTINE]
+        work = [each for each in report["operations"] if each["operation"] != "login"]
         if work and not self.verbose:
             kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in work]
             done += f" Operations: {words.first_few(kinds, _MAX_KINDS)}."

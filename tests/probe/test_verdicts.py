@@ -194,5 +194,6 @@ def test_a_seen_refusal_fails_the_test(measured, tmp_path):
     ran = forking.run(command, clean_environment(tmp_path, {}), cwd=tmp_path)
 
     assert re.findall(r"FAILED test_own.py::(\w+)", ran.stdout) == ["test_seen"], ran.stdout
-    assert "oaep-label (seen on your cluster)" in ran.stdout
+    assert "\n  oaep-label\n" in ran.stdout
+    assert "The probe has seen this on your cluster." in ran.stdout
     assert ran.stdout.count("Your cluster refuses:") == 1

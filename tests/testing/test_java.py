@@ -160,7 +160,7 @@ def test_options_and_the_property_shape_the_hsm(machine, classes, tmp_path):
     ran = java(machine, path, "Shapes", "--twin", str(twin))
     assert ran.stdout.startswith("app false\n")
     assert "fips-triple-des" in ran.stdout
-    assert "    at Shapes\n" in ran.stderr
+    assert ", at Shapes\n" in ran.stderr
     assert "hsmbridge twin: Crypto users: app (" in ran.stderr
     ran = java(machine, path, "-Dhsmbridge.as.aws=true", "Shapes", "--mode", "FIPS")
     assert re.match("alice true\n.*This HSM is in FIPS mode", ran.stdout), ran
@@ -192,7 +192,7 @@ def test_junit_4_reports_a_finding_and_strict_testng_fails_for_it(machine, class
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
     assert "OK (3 tests)" in ran.stdout, ran
-    assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (documented")
+    assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363\n")
     assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
@@ -260,8 +260,8 @@ def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(mac
     assert re.search(r"\n    at Habits.searchesEachTime\(Habits.java:\d+\)\n", reports["searchesEachTime"])
     assert re.search(r"\n    at Habits.stream\(Habits.java:\d+\)\n", reports["streamsTooMuch"])
     assert [program for program, text in reports.items() if "  second-provider\n" in text] == ["connectsEachTime"]
-    assert re.search(r"\n +25  find\n", reports["searchesEachTime"])
-    assert re.search(r"\n +25  find\n", reports["searchesByAttributesEachTime"])
+    assert " 25 find" in reports["searchesEachTime"]
+    assert " 25 find" in reports["searchesByAttributesEachTime"]
 
     assert habits_in(reports["hearsOfTooMuch"]) == []
     assert "\n  too-much-data\n" in reports["hearsOfTooMuch"]

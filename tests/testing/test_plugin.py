@@ -206,5 +206,5 @@ def test_markers_override_options_which_override_the_ini_file(machine, tmp_path)
     assert "'fibs': choose" in output
     assert output.count("hsmbridge twin: Crypto users: app (1 key).") == 1
     assert "The marker cloudhsm takes named arguments" in output
-    assert "fips-triple-des (seen" in output
-    assert "    at test_it.py::test_of_its_own\n" in output
+    assert "  fips-triple-des: " in output
+    assert ", at test_it.py::test_of_its_own\n" in output

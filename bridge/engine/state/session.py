@@ -10,6 +10,7 @@ from enum import StrEnum
 from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.callers import Recent
 from bridge.engine.findings.observations import NO_COUNTS, PendingCounts
 from bridge.engine.findings.programs import Program
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
@@ -84,7 +85,7 @@ class SessionState(Locking):
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
         self._counted_in: dict[int, SessionKeyCount] = {}
-        self._ends: dict[int, KeyEnd] = {}
+        self._ends = Recent[int, KeyEnd]()
         self._challenge: bytes | None = None
         renew_locks_in_forks(self)
 
@@ -197,7 +198,7 @@ class SessionState(Locking):
         """Remove a session key, if it still exists. ``end`` is the cause, unless that is the program."""
         with self._lock:
             if end is not None:
-                self._ends[handle] = end
+                self._ends.keep(handle, end)
             self._keys.pop(handle, None)
             self._observe_ends([handle], by_program=True)
             count = self._counted_in.pop(handle, None)
@@ -219,7 +220,7 @@ class SessionState(Locking):
                 keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == user.name}
 
             for handle in self._keys.keys() - keys.keys():
-                self._ends[handle] = end
+                self._ends.keep(handle, end)
                 self._observe_ends([handle], by_program=False)
                 if handle in self._counted_in:
                     self._counted_in.pop(handle).discard(handle)
