@@ -130,7 +130,8 @@ def _check_given(attribute: Attribute, value: Value, object_class: ObjectClass, 
     if attribute in facts and not _values_match(attribute, facts[attribute], value):
         raise HsmError(
             ReturnCode.TEMPLATE_INCONSISTENT,
-            f"Attribute {attribute.name} contradicts the key's value; leave it out or give the right one.",
+            f"Attribute {attribute.name} contradicts the key's value; leave it out or give "
+            f"{_right_value(attribute, facts, object_class)}.",
         )
 
     _check_value(attribute, value, object_class)
@@ -154,6 +155,15 @@ def _check_template(name: Attribute, template: Template) -> None:
             raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{name.name} cannot hold {attribute.name}.")
         if attribute is Attribute.LABEL:
             check_label(str(value))
+
+
+def _right_value(attribute: Attribute, facts: Attributes, object_class: ObjectClass) -> str:
+    """Name the constant that a new key has for an attribute. Other values may be long, or secret."""
+    if attribute is Attribute.CLASS:
+        return object_class.name
+    if attribute is Attribute.KEY_TYPE:
+        return f"the type {KeyType(number(facts, attribute)).title}"
+    return "the right one"
 
 
 def _values_match(attribute: Attribute, fact: Value, given: Value) -> bool:

@@ -13,6 +13,16 @@ public final class HsmException extends RuntimeException {
     this.code = code;
   }
 
+  private HsmException(String message, HsmException cause) {
+    super(message, cause);
+    this.code = cause.code;
+  }
+
+  /** Returns the same refusal with more text at the end of its message. */
+  public HsmException withAdvice(String advice) {
+    return new HsmException(getMessage() + advice, this);
+  }
+
   public long code() {
     return code;
   }

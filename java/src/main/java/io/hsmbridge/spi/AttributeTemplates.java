@@ -11,6 +11,7 @@ import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
 import io.hsmbridge.key.MldsaSet;
 import io.hsmbridge.key.SoftwareKeys;
+import io.hsmbridge.text.AttributeValues;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidAlgorithmParameterException;
@@ -34,6 +35,10 @@ import javax.crypto.Cipher;
  * is allowed.
  */
 final class AttributeTemplates {
+
+  /** The message for {@code EC_PARAMS} of a curve that the HSM lacks. */
+  private static final String UNKNOWN_CURVE =
+      Curve.unknown("with these EC_PARAMS") + AttributeValues.CURVES;
 
   private static final Map<KeyType, Long> TYPES =
       Map.of(
@@ -187,8 +192,25 @@ final class AttributeTemplates {
           name,
           new InvalidAlgorithmParameterException(
               (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
-                  + " in the attributes is not that of the key; leave it out."));
+                  + " in the attributes is not that of the key; leave it out, or use "
+                  + constant(name, value)
+                  + "."));
     }
+  }
+
+  /** Returns the constant of AWS's jar for a class or a type of the engine. */
+  private static String constant(String name, long value) {
+    if (name.equals(Attributes.CLASS)) {
+      return "ObjectClassType." + keyOf(CLASSES, value);
+    }
+    return "KeyType." + (value == Attributes.TYPE_EC_EDWARDS ? KeyType.EC : keyOf(TYPES, value));
+  }
+
+  private static <K> K keyOf(Map<K, Long> constants, long value) {
+    return constants.keySet().stream()
+        .filter(each -> constants.get(each) == value)
+        .findAny()
+        .orElseThrow();
   }
 
   /**
@@ -276,7 +298,10 @@ final class AttributeTemplates {
           "refused-attribute",
           "SIZE",
           new InvalidAlgorithmParameterException(
-              "SIZE is a number of bits and a multiple of 8, not " + bits + "."));
+              "SIZE is a number of bits and a multiple of 8, not "
+                  + bits
+                  + "."
+                  + AttributeValues.advice("SIZE")));
     }
     return checkBits(KeyAttribute.SIZE, bits) / Byte.SIZE;
   }
@@ -288,7 +313,11 @@ final class AttributeTemplates {
           "refused-attribute",
           attribute.name(),
           new InvalidAlgorithmParameterException(
-              attribute + " is a positive number of bits, not " + bits + "."));
+              attribute
+                  + " is a positive number of bits, not "
+                  + bits
+                  + "."
+                  + AttributeValues.advice(attribute.name())));
     }
     return bits;
   }
@@ -300,7 +329,7 @@ final class AttributeTemplates {
                 Refusal.attach(
                     "unsupported-key",
                     "CURVE_NOT_SUPPORTED",
-                    new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS"))));
+                    new InvalidAlgorithmParameterException(UNKNOWN_CURVE)));
   }
 
   private static void addPoint(Map<String, Object> template, KeyAttributesMap map)
@@ -314,7 +343,8 @@ final class AttributeTemplates {
     if (parameters == null) {
       throw Refusal.ofThisProvider(
           "a search by EC_POINT without EC_PARAMS",
-          new InvalidKeySpecException("A search by EC_POINT needs EC_PARAMS too."));
+          new InvalidKeySpecException(
+              "A search by EC_POINT needs EC_PARAMS too." + AttributeValues.CURVES));
     }
     Curve curve =
         Curve.ofEncoding((byte[]) parameters)
@@ -323,7 +353,7 @@ final class AttributeTemplates {
                     Refusal.attach(
                         "unsupported-key",
                         "CURVE_NOT_SUPPORTED",
-                        new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS"))));
+                        new InvalidKeySpecException(UNKNOWN_CURVE)));
     template.put(Attributes.PUBLIC_KEY_INFO, curve.publicKey((ECPoint) point));
   }
 

@@ -8,6 +8,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
+import io.hsmbridge.text.AttributeValues;
 import java.math.BigInteger;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
@@ -81,16 +82,22 @@ final class EcKeyEncoder extends KeyEncoder {
     return require(
         given instanceof byte[] der
             ? Curve.ofEncoding(der)
-            : Curve.ofParameters((ECParameterSpec) given));
+            : Curve.ofParameters((ECParameterSpec) given),
+        AttributeValues.CURVES);
   }
 
   private static Curve require(Optional<Curve> curve) throws InvalidKeySpecException {
+    return require(curve, "");
+  }
+
+  private static Curve require(Optional<Curve> curve, String advice)
+      throws InvalidKeySpecException {
     return curve.orElseThrow(
         () ->
             Refusal.attach(
                 "unsupported-key",
                 "CURVE_NOT_SUPPORTED",
                 Work.IMPORT,
-                new InvalidKeySpecException(Curve.unknown("with these parameters"))));
+                new InvalidKeySpecException(Curve.unknown("with these parameters") + advice)));
   }
 }

@@ -3,10 +3,13 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
+import io.hsmbridge.text.AttributeValues;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidParameterException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -56,7 +59,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
       throws InvalidAlgorithmParameterException {
     byte[] curve = (byte[]) ofPublic.get(Attributes.EC_PARAMS);
     if (curve == null) {
-      throw missingAttribute("EC", "EC_PARAMS, its curve, such as EcParams.EC_CURVE_PRIME256");
+      throw missingAttribute("EC", "EC_PARAMS", "its curve");
     }
     boolean edwards = Arrays.equals(curve, EcParams.EC_CURVE_ED25519);
     if (edwards) {
@@ -64,6 +67,15 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
       AttributeTemplates.replaceEcWithEdwards(ofPrivate);
     }
     setMechanism(edwards ? Mechanisms.EC_EDWARDS_KEY_PAIR_GEN : Mechanisms.EC_KEY_PAIR_GEN);
+  }
+
+  /** The engine names the curves, and does not know Java's constants for them. */
+  @Override
+  HsmException explained(HsmException refusal) {
+    if (refusal.code() != ReturnCodes.CURVE_NOT_SUPPORTED) {
+      return refusal;
+    }
+    return refusal.withAdvice(AttributeValues.CURVES);
   }
 
   private void use(Optional<Curve> curve, String description)

@@ -9,6 +9,7 @@ import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.KeyObjects;
+import io.hsmbridge.text.AttributeValues;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -90,7 +91,12 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   /** Checks with the engine that it generates such keys. */
   final <E extends Exception> void check(Function<HsmException, E> refusal) throws E {
-    connection.checkGeneration(mechanism, publicTemplate, refusal);
+    connection.checkGeneration(mechanism, publicTemplate, refusal.compose(this::explained));
+  }
+
+  /** Returns a refusal of the engine, with what only this generator can add to its message. */
+  HsmException explained(HsmException refusal) {
+    return refusal;
   }
 
   /** Accepts a size in bits. */
@@ -131,15 +137,23 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
           (PublicKey) KeyObjects.of(connection, handles[0]),
           (PrivateKey) KeyObjects.of(connection, handles[1]));
     } catch (HsmException e) {
-      throw ExceptionMapping.generation(e);
+      throw ExceptionMapping.generation(explained(e));
     }
   }
 
-  static InvalidAlgorithmParameterException missingAttribute(String algorithm, String attribute) {
+  static InvalidAlgorithmParameterException missingAttribute(
+      String algorithm, String attribute, String meaning) {
     return Refusal.attach(
         "refused-attribute",
         "KeyPairAttributesMap",
         new InvalidAlgorithmParameterException(
-            "The public attributes of a new " + algorithm + " key pair lack " + attribute + "."));
+            "The public attributes of a new "
+                + algorithm
+                + " key pair lack "
+                + attribute
+                + ", "
+                + meaning
+                + "."
+                + AttributeValues.advice(attribute)));
   }
 }

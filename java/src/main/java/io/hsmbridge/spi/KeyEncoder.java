@@ -8,6 +8,7 @@ import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.MldsaSet;
 import io.hsmbridge.software.Software;
+import io.hsmbridge.text.AttributeValues;
 import io.hsmbridge.text.Quoting;
 import java.security.KeyFactory;
 import java.security.NoSuchAlgorithmException;
@@ -125,7 +126,8 @@ class KeyEncoder {
         new AttributeException(
             "Attributes being specified are incomplete: Incomplete template. The key lacks "
                 + missing
-                + ".",
+                + "."
+                + AttributeValues.advice(missing.name()),
             null));
   }
 }

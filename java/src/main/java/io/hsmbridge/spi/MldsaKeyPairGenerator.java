@@ -55,7 +55,7 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
     Object set =
         ofPublic.getOrDefault(Attributes.PARAMETER_SET, ofPrivate.get(Attributes.PARAMETER_SET));
     if (set == null && fixedSet == null) {
-      throw missingAttribute("ML-DSA", "MLDSA_ALGORITHM, its parameter set");
+      throw missingAttribute("ML-DSA", "MLDSA_ALGORITHM", "its parameter set");
     }
     if (set != null && fixedSet != null && !set.equals(fixedSet.number)) {
       throw wrongSet("of MLDSA_ALGORITHM");

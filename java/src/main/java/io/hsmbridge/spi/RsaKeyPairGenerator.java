@@ -44,7 +44,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
       throws InvalidAlgorithmParameterException {
     if (!ofPublic.containsKey(Attributes.MODULUS_BITS)) {
-      throw missingAttribute("RSA", "MODULUS_BITS, the length of the modulus in bits");
+      throw missingAttribute("RSA", "MODULUS_BITS", "the length of the modulus in bits");
     }
     onUse = () -> {};
     if (ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray())

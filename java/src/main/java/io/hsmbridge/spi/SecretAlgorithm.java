@@ -3,6 +3,7 @@ package io.hsmbridge.spi;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.text.AttributeValues;
 import java.security.InvalidAlgorithmParameterException;
 import java.util.Arrays;
 import java.util.Map;
@@ -81,7 +82,10 @@ enum SecretAlgorithm {
           "refused-attribute",
           "SIZE",
           new InvalidAlgorithmParameterException(
-              "The attributes of a new " + standardName + " key lack SIZE, its length in bits."));
+              "The attributes of a new "
+                  + standardName
+                  + " key lack SIZE, its length in bits."
+                  + AttributeValues.advice("SIZE")));
     }
     long bits = bytes == null ? naturalBits : bits((Long) bytes * Byte.SIZE);
     template.put(Attributes.VALUE_LEN, bits / Byte.SIZE);

@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
+import io.hsmbridge.text.AttributeValues;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.util.List;
@@ -101,6 +102,11 @@ public enum KeyAttribute {
 
   boolean accepts(Object value) {
     return types.stream().anyMatch(type -> type.isInstance(value));
+  }
+
+  /** Returns a sentence with the values that work, after a space; empty if the type says all. */
+  String advice() {
+    return accepts(Boolean.TRUE) ? " Use true or false." : AttributeValues.advice(name());
   }
 
   String typeNames() {

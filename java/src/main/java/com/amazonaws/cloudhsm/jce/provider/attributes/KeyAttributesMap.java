@@ -82,7 +82,8 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
                       + attribute.typeNames()
                       + ", not "
                       + Quoting.type(value)
-                      + ".")));
+                      + "."
+                      + attribute.advice())));
     }
     noteIfExtra(value);
     return values.put(attribute, copy(value));
