@@ -33,8 +33,8 @@ class Target(Route):
     min_hsms: int | None
     switches: tuple[str, ...]
 
-    def connect(self) -> RemoteSession:
-        """Open a session without a login.
+    def connect(self, place: str | None = None) -> RemoteSession:
+        """Open a session without a login, whose findings have this place.
 
         Raises:
             HsmError: ``DEVICE_REMOVED`` like :meth:`dial`, or if the server is silent or refuses the client's
@@ -45,7 +45,9 @@ class Target(Route):
         rules: dict[str, bool | str] = {"component": self.component.name, **dict.fromkeys(self.switches, True)}
 
         try:
-            return open_session(link, min_hsms=self.min_hsms, rules=rules, system=system_name(), failures="client")
+            return open_session(
+                link, min_hsms=self.min_hsms, rules=rules, system=system_name(), failures="client", place=place
+            )
         except HsmError as error:
             if isinstance(error.__context__, OSError):
                 raise self.hello_error(server, error.__context__) from None

@@ -43,6 +43,7 @@ RULES = {
     "ecdh_without_kdf": bool,
     "weak_hash": bool,
     "system": str,
+    "place": str,
 }
 """The rules that a client can set for its session, with their types; docs/development/protocol.md explains them."""
 

@@ -15,6 +15,7 @@ from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.ways import pkcs11_place
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
@@ -113,7 +114,7 @@ class Calls:
         self._keys = keys_of(self._session)
         self._work: Work | None = None
         self._has_finding = False
-        self._program_name = str(options.get("program", "")).partition(" ")[2]
+        self._program_name = _program_name(options)
         self._is_initializing = "session" not in options
 
         if self._is_openssl_engine:
@@ -142,10 +143,7 @@ class Calls:
 
     def _note(self, request: Request, subject: int, function: str) -> None:
         """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
-        place = function
-        if self._program_name:
-            place = f"{function} in {self._program_name}"
-        self._session.note_request(request, subject, _ONLY_PATH, place)
+        self._session.note_request(request, subject, _ONLY_PATH, pkcs11_place(self._program_name, function))
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Record what PKCS#11 allows and AWS does not, and refuse it unless the program runs with ``standard``."""
@@ -257,6 +255,10 @@ def _words(options: Mapping[str, object], name: str) -> set[str]:
     return set(str(options.get(name, "")).lower().split(","))
 
 
+def _program_name(options: Mapping[str, object]) -> str:
+    return str(options.get("program", "")).partition(" ")[2]
+
+
 def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     """Return the rules of a program's session; CloudHSM's availability check needs token keys on two HSMs."""
     words = _words(options, "configuration")
@@ -268,6 +270,7 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
 
     # The finding clear-keys is the JCE's; PKCS#11 records secret-value instead.
     rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
+    rules["place"] = pkcs11_place(_program_name(options))
 
     for word in words:
         name, _, value = word.partition("=")

@@ -14,6 +14,7 @@ from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
+from bridge.engine.findings.rules.ways import way_of
 from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
 
 REPEATS = 20
@@ -233,8 +234,9 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
     rule = FINDINGS[name]
     refusals = sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE)
     places = sorted({each.place for each in conclusions} - {""})
-    remedy = remedy_at(rule, places, {each.detail for each in conclusions})
-    source = rule.source_for(each.detail for each in conclusions)
+    details = {each.detail for each in conclusions}
+    remedy = remedy_at(rule, places, details)
+    source = rule.source_for(details, {way_of(each.place) for each in conclusions})
     if rule.unless_refused and not refusals:
         remedy += f". {rule.unless_refused}"
 
@@ -246,7 +248,7 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
         "use": rule.use,
         "at-aws": rule.at_aws,
         "remedy": remedy,
-        "details": sorted({each.detail for each in conclusions} - {""}),
+        "details": sorted(details - {""}),
         "places": places,
         "refusals": refusals,
     }

@@ -124,6 +124,7 @@ def connect(
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
     failures: Literal["client", "daemon"] = "daemon",
+    place: str | None = None,
 ) -> RemoteSession:
     """Open a session in a daemon, without a login.
 
@@ -137,6 +138,7 @@ def connect(
         min_hsms: see :class:`bridge.engine.SessionRules`.
         rules: further options of ``hello``, which the daemon must apply; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
         failures: who records the calls that fail without a finding, for the report.
+        place: see :class:`bridge.engine.SessionRules`; older daemons ignore it.
 
     Raises:
         HsmError: as :func:`bridge.server.endpoint.dial`, or if the daemon refuses ``hello``;
@@ -147,7 +149,7 @@ def connect(
     connection = dial(endpoint, ca, certificate, key, timeout)
     link = Link(connection, endpoint, timeout)
     try:
-        return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules, failures=failures)
+        return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules, failures=failures, place=place)
     except HsmError as error:
         is_dropped = error.code is ReturnCode.DEVICE_REMOVED and isinstance(error.__context__, OSError)
         if is_dropped and not has_client_identity(endpoint, certificate):
@@ -163,6 +165,7 @@ def open_session(
     rules: Mapping[str, bool | str] | None = None,
     system: str | None = None,
     failures: Literal["client", "daemon"] = "daemon",
+    place: str | None = None,
 ) -> RemoteSession:
     """Open a session over a new connection, or close that; :func:`connect` describes the other arguments.
 
@@ -178,6 +181,7 @@ def open_session(
             rules = {"as_aws": as_aws.value, **(rules or {})}
         options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
         options["failures"] = failures
+        options["place"] = place
         options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 

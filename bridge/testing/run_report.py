@@ -12,8 +12,8 @@ from typing import Any
 
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import FAILED, Observation
-from bridge.engine.findings.rules.rule import JDK_TOOLS
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.ways import is_whole_program
 from bridge.locate.runs import named_run
 from bridge.production.blind_spots import is_of_pkcs11
 from bridge.production.code_versions import Code
@@ -67,7 +67,7 @@ def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Obser
 def _is_placed_in_program(observation: Observation) -> bool:
     if observation.name == FAILED and is_of_pkcs11(observation.detail):
         return True
-    return observation.place in JDK_TOOLS and observation.name in _PLACED_IN_TESTS
+    return is_whole_program(observation.place) and observation.name in _PLACED_IN_TESTS
 
 
 def build_report(observations: Counter[Observation], rate: int | None = None) -> dict[str, Any]:

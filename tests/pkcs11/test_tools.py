@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine import Role
+from bridge.engine import Attribute, Role
 from bridge.engine.findings.observations import FAILED
 from bridge.jvm import find_jdk
 from bridge.production.report import report_of
@@ -190,3 +190,20 @@ def test_ssh_agent_signs(module, tmp_path):
     ask = ("env", "-C", tmp_path, f"SSH_ASKPASS={tmp_path}/pin", "SSH_ASKPASS_REQUIRE=force")
     output = module.run(*ask, "ssh-agent", "-P", f"{module.path.parent}/*", "sh", "-ec", script)
     assert 'Good "file" signature for me' in output
+
+
+@needs("pkcs11-tool")
+def test_a_refusal_names_pkcs11_tool_and_has_the_remedy_for_pkcs11(module, tmp_path):
+    with closing(open_home(module.daemon.home)) as hsm:
+        session = log_in(hsm, "alice")
+        _, private = new_pair(session, TOKEN=True, LABEL="no signer", ID=b"\x09")
+        session.set_attributes(private, {Attribute.SIGN: False})
+    (tmp_path / "data").write_text("data")
+    tool = ("pkcs11-tool", "--module", module.path, "--login", "--pin", PIN)
+
+    module.run(*tool, "--sign", "--id", "09", "-m", "ECDSA-SHA256", "-i", tmp_path / "data", code=1)
+
+    (finding,) = report_of(read_uses(module.daemon.home))["refused"]
+    assert finding["places"] == ["a PKCS#11 call in pkcs11-tool"]
+    assert "`CKA_SIGN`" in finding["remedy"]
+    assert "SunPKCS11" not in finding["remedy"]

@@ -92,7 +92,7 @@ def test_copies_on_other_hsms_are_not_second_keys(home):
     assert places(home) is None
 
     assert run(home, ALICE, *generate).exit_code == 0
-    assert places(home) == []
+    assert places(home) == ["hsmbridge key generate-symmetric aes"]
 
 
 def test_the_line_replaces_the_test_as_the_place(home, session):

@@ -9,6 +9,7 @@ import pytest
 
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.ways import Way
 from bridge.jvm import find_jdk
 from bridge.production.judge import judge
 from bridge.store.home.stored_counts import clear_uses, read_uses
@@ -155,4 +156,4 @@ def test_a_program_and_a_tool_each_get_their_remedy():
     (finding,) = judge(of_test("test_keys.py::test_new", observations)).findings
 
     assert finding["places"] == ["App.main(App.java:1)", "keytool from test_keys.py::test_new"]
-    assert finding["remedy"] == f"{rule.remedy}. {rule.in_tools}"
+    assert finding["remedy"] == f"{rule.remedy}. {rule.by_way[Way.JDK_TOOL]}"

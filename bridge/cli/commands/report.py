@@ -17,6 +17,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
+from bridge.engine.findings.rules.ways import Way
 from bridge.locate.runs import RUN, is_named, named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect, folders_of
@@ -338,11 +339,12 @@ def _table() -> Iterator[str]:
             yield f"| {name} | {rule.use} | {rule.at_aws} | {_EFFECT_IN_TABLE[rule.effect]} | {known} | {rule.remedy} |"
         yield ""
 
-    yield "## What to do in keytool and jarsigner"
-    yield ""
-    yield "| finding | instead of the remedy above |"
-    yield "| --- | --- |"
-    for rule in FINDINGS.values():
-        if rule.in_tools:
-            yield f"| [{rule.name}](#{rule.name}) | {rule.in_tools} |"
-    yield ""
+    for way in Way:
+        remedies = {rule.name: rule.by_way[way] for rule in FINDINGS.values() if way in rule.by_way}
+        if remedies:
+            yield f"## What to do in {way}"
+            yield ""
+            yield "| finding | instead of the remedy above |"
+            yield "| --- | --- |"
+            yield from (f"| [{name}](#{name}) | {remedy} |" for name, remedy in remedies.items())
+            yield ""

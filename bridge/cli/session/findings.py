@@ -54,6 +54,17 @@ def finding_of_command(command: str) -> str | None:
     return _FINDING_OF.get(command) or _FINDING_OF.get(verb)
 
 
+def command_place() -> str:
+    """Return the place of the findings of a session that the running command opens; empty outside a command."""
+    context = click.get_current_context(silent=True)
+    if context is None:
+        return ""
+
+    program = "cloudhsm-cli" if selection.tree_cli() else "hsmbridge"
+    is_interactive = context.find_root().obj is not None  # later commands share the session
+    return f"{program} {'interactive' if is_interactive else command_name()}".rstrip()
+
+
 def note_command(hsm: Session | Path) -> None:
     """Record the current command in a session or a home, before it runs.
 

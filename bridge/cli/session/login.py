@@ -16,7 +16,7 @@ import click
 from bridge.cli.session import login_file
 from bridge.cli.session.cluster_home import find_home
 from bridge.cli.session.command_state import command_state
-from bridge.cli.session.findings import note_command, note_login, recording_errors
+from bridge.cli.session.findings import command_place, note_command, note_login, recording_errors
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
@@ -210,8 +210,9 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
 @contextmanager
 def _connect(where: Connection) -> Iterator[Session]:
     command_state().has_connected = True
+    place = command_place()
     if target := tree_target(where):
-        with closing(target.connect()) as remote, _delivering_records(remote):
+        with closing(target.connect(place)) as remote, _delivering_records(remote):
             yield remote
         return
 
@@ -233,13 +234,16 @@ def _connect(where: Connection) -> Iterator[Session]:
             cluster=where.cluster,
             min_hsms=min_hsms,
             failures="client",
+            place=place,
         )
         with closing(remote), _delivering_records(remote):
             yield remote
         return
 
     with open_cluster(find_home(where.cluster)) as cluster:
-        rules = SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env(), run=named_run())
+        rules = SessionRules(
+            min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env(), run=named_run(), place=place
+        )
         yield cluster.open_session(rules)
 
 

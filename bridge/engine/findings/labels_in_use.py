@@ -9,20 +9,20 @@ _FINDING = "label-in-use"
 
 
 class LabelsInUse:
-    """Counts each such key at once, and again with its place if the program's client knows one."""
+    """Counts each such key at once, and again with a better place if the program's client knows one."""
 
     def __init__(self, observations: ObservationCounts) -> None:
         self._observations = observations
-        self._without_place = Recent[int, None]()
+        self._first_places = Recent[int, str]()
 
-    def given(self, handle: int) -> None:
+    def given(self, handle: int, place: str = "") -> None:
         """Observe that a key has got a label that exists."""
-        self._observations.add(Observation(_FINDING))
-        self._without_place.keep(handle, None)
+        self._observations.add(Observation(_FINDING, "", place))
+        self._first_places.keep(handle, place)
 
     def locate(self, handle: int, place: str) -> None:
         """Note where the program has made a persistent key, of any label."""
-        if handle in self._without_place:
-            del self._without_place[handle]
+        if handle in self._first_places:
+            first_place = self._first_places.pop(handle)
             self._observations.add(Observation(_FINDING, "", place))
-            self._observations.add(Observation(_FINDING, outcome=Outcome.WITHDRAWN))
+            self._observations.add(Observation(_FINDING, "", first_place, Outcome.WITHDRAWN))

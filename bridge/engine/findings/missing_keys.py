@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from bridge.engine.findings.callers import Recent
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+from bridge.engine.findings.rules.ways import is_whole_program
 
 _FINDING = "data-under-session-key"
 
@@ -35,17 +36,18 @@ class MissingKeys:
         """Note a search for a label that has found nothing."""
         self._labels.keep(hash(label), None)
 
-    def generated(self, handle: int, labels: Mapping[int, str]) -> None:
+    def generated(self, handle: int, labels: Mapping[int, str], place: str = "") -> None:
         """Note a secret or private session key. ``labels`` has its label by its handle, and that of its public key."""
         if any(hash(label) in self._labels for label in labels.values()):
-            substitute = _Substitute(handle)
+            substitute = _Substitute(handle, place)
             for each in labels:
                 self._substitutes.keep(each, substitute)
 
     def locate(self, handle: int, place: str) -> None:
         """Note where the program has generated a key."""
-        if substitute := self._substitutes.get(handle):
-            substitute.place = substitute.place or place
+        substitute = self._substitutes.get(handle)
+        if substitute is not None and (not substitute.place or is_whole_program(substitute.place)):
+            substitute.place = place
 
     def used(self, operation: str, handle: int) -> None:
         """Observe that data depend on a key."""

@@ -13,7 +13,7 @@ from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
 from bridge.engine.findings.labels_in_use import LabelsInUse
 from bridge.engine.findings.missing_keys import MissingKeys
 from bridge.engine.findings.observations import ObservationCounts
-from bridge.engine.findings.rules.rule import JDK_TOOLS
+from bridge.engine.findings.rules.ways import JDK_TOOLS
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
 

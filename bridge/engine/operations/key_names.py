@@ -39,7 +39,7 @@ def record_reused_labels(context: Context, named: Sequence[HsmObject]) -> None:
     for obj in named:
         if obj.label and any(_is_rival(other, obj) for other in _keys_with_label(context, obj.label)):
             with context.session.program as program:
-                program.labels_in_use.given(obj.handle)
+                program.labels_in_use.given(obj.handle, context.place_of("label-in-use"))
 
 
 def _keys_with_label(context: Context, label: str) -> Sequence[HsmObject]:

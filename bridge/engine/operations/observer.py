@@ -20,8 +20,8 @@ from bridge.engine.findings.observations import (
     label_digest,
 )
 from bridge.engine.findings.rules.refusals import finding_of
-from bridge.engine.findings.rules.table import detail_of
-from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
+from bridge.engine.findings.rules.table import WITH_SEVERAL_WAYS, detail_of
+from bridge.engine.findings.strict_mode import observation_of, outcome_of, short_place, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MIN_RSA_BITS
@@ -55,6 +55,12 @@ class Observer:
             return self.observations
         return self.session.before_login
 
+    def place_of(self, name: str, place: str = "") -> str:
+        """Return the place of a finding: the one that the client has given, or else that of its session."""
+        if place or name not in WITH_SEVERAL_WAYS:
+            return place
+        return short_place(self.rules.place)
+
     def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
         """See :meth:`Session.record_finding`."""
         if name == self.rules.exempt_from:
@@ -69,10 +75,11 @@ class Observer:
 
         self.observe(observation_of(name, detail, place, outcome), work)
         if outcome is Outcome.REFUSED:
-            raise strict_refusal(self.observations, name, detail, place)
+            raise strict_refusal(self.observations, name, detail, self.place_of(name, place))
 
     def observe(self, observation: Observation, work: Work | None) -> None:
         """Count a finding. If it is a refusal or a request, watch for what follows it."""
+        observation = observation._replace(place=self.place_of(observation.name, observation.place))
         self.observations_for_findings.add(observation)
         if observation.outcome == Outcome.DONE:
             return
@@ -122,7 +129,8 @@ class Observer:
         self.count("generate", key)
         if Attribute.TOKEN not in key.allowed:
             with self.session.program as program:
-                program.missing_keys.generated(key.handle, {each.handle: each.label for each in (key, *public)})
+                labels = {each.handle: each.label for each in (key, *public)}
+                program.missing_keys.generated(key.handle, labels, short_place(self.rules.place))
 
     def count_iv(self) -> None:
         """Count an IV that the HSM has made, and that the program has yet to read from its client."""

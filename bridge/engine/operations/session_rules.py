@@ -34,6 +34,7 @@ class SessionRules:
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
         run: the name of the run of tests that the program belongs to, if it has one.
+        place: where findings happen if the client knows no line of code, such as its command.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -53,3 +54,4 @@ class SessionRules:
     local: bool = False
     hasher: PasswordHasher | None = None
     run: str = ""
+    place: str = ""

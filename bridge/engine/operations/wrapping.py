@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.fallbacks import Work, fingerprint
-from bridge.engine.findings.rules.refusals import restated
+from bridge.engine.findings.rules.refusals import CLEAR_EXTRACTION_OFF, restated
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
 from bridge.engine.keys.import_checks import import_value, parse_unwrapped
 from bridge.engine.keys.secret import derived_length
@@ -327,6 +327,7 @@ def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -
             f"{obj} stays in the HSM: clear key extraction is off. "
             "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on. "
             "Then the owner can read the key, unless it has quorum values or its WRAP_WITH_TRUSTED is true.",
+            detail=CLEAR_EXTRACTION_OFF,
         )
 
     require_owner(obj, user)

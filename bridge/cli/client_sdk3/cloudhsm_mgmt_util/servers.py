@@ -149,7 +149,7 @@ def _connect_to(hsm: Hsm, number: int, cluster: Cluster, logins: SharedLogin, ha
         return None
 
     # Client SDK 3 accepts a key that only one HSM has, and its guide has no limit on a user's tokens.
-    rules = SessionRules(min_hsms=1, exempt_from="second-token", run=named_run())
+    rules = SessionRules(min_hsms=1, exempt_from="second-token", run=named_run(), place="cloudhsm_mgmt_util")
     state = _State(logins)
     session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
     replicating_session = hsm.open_session(rules, state)

@@ -55,6 +55,7 @@ class KeyTool:
             as_aws=strictness_from_env(),
             exempt_from="key-on-one-hsm",
             run=named_run(),
+            place="key_mgmt_util",
         )
         self.session = cluster.open_session(rules)
         self.command = ""

@@ -2,8 +2,10 @@
 
 from bridge.engine import limits
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.refusals import PAGES_OF_ATTRIBUTES
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import COSMIAN, guide
+from bridge.engine.findings.rules.ways import Way
 
 _NON_FIPS = "a cluster that was created in NON_FIPS mode"
 
@@ -11,6 +13,11 @@ _MEASURED_IN_FIPS = (
     "https://github.com/Princemachiavelli/cakeys/blob/6d4beab9b02335f3f88e026e462f37a9a113251c"
     "/profiles/modules/aws-cloudhsm/5.18+hsm2m-fips.toml"
 )
+
+_WITHOUT_CHECK = "Run three HSMs, or pass `--disable-key-availability-check` to `{}`"
+_WITH_PLAIN_ECDH = "Pass `--enable-ecdh-without-kdf` to `{}`"
+_WITH_WEAK_HASH = "Use a longer hash, or in FIPS mode pass `--enable-ecdsa-with-weak-hash-function` to `{}`"
+_WITH_CLUSTER = "Pass `{}` the cluster (`-a` or `--cluster-id`) and customerCA.crt"
 
 RULES = (
     FindingRule(
@@ -21,6 +28,7 @@ RULES = (
         use="finds the HSM without a configuration",
         at_aws="the client does not start",
         remedy="Pass `configure-jce` or `configure-pkcs11` the cluster (`-a` or `--cluster-id`) and customerCA.crt",
+        remedies={"": _WITH_CLUSTER.format("configure-jce"), "PKCS#11": _WITH_CLUSTER.format("configure-pkcs11")},
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/97",
     ),
     FindingRule(
@@ -40,7 +48,8 @@ RULES = (
         brief="Persistent keys need two HSMs, or `--disable-key-availability-check`",
         use="creates, finds or uses persistent keys on one HSM",
         at_aws="the key does not meet the availability requirements",
-        remedy="Run three HSMs, so that one may fail, or pass `--disable-key-availability-check` to `configure-…`",
+        remedy="Run three HSMs, so that one may fail, or pass `--disable-key-availability-check` to your client's "
+        "tool: `configure-jce`, `configure-pkcs11` or `configure-cli`",
         source=guide("working-client-sync"),
     ),
     FindingRule(
@@ -49,7 +58,11 @@ RULES = (
         evidence=Evidence.INFERRED,
         use="goes on using a persistent key while only one of its HSMs runs",
         at_aws="one page says that each use fails; another, only searches, new keys and new clients",
-        remedy="Run three HSMs, or pass `--disable-key-availability-check` to `configure-…`",
+        remedy=_WITHOUT_CHECK.format("configure-jce"),
+        by_way={
+            Way.PKCS11: _WITHOUT_CHECK.format("configure-pkcs11"),
+            Way.COMMAND: _WITHOUT_CHECK.format("configure-cli"),
+        },
         source=guide("troubleshoot-key-availability-check"),
     ),
     FindingRule(
@@ -69,6 +82,10 @@ RULES = (
         use="has more session keys and persistent keys than an HSM holds",
         at_aws="no new keys, for any program",
         remedy="Destroy each session key after its use",
+        by_way={
+            Way.COMMAND: "Delete the keys that nobody needs, with `key delete`",
+            Way.SDK3: "Delete the keys that nobody needs, with `deleteKey`",
+        },
         source=guide("bp-hsm-key-management"),
         code=ReturnCode.DEVICE_MEMORY,
     ),
@@ -79,7 +96,8 @@ RULES = (
         brief="ECDH without a KDF needs the client's option `--enable-ecdh-without-kdf`",
         use="uses ECDH without a KDF",
         at_aws="off by default",
-        remedy="Pass `--enable-ecdh-without-kdf` to `configure-…`",
+        remedy=_WITH_PLAIN_ECDH.format("configure-jce"),
+        by_way={Way.PKCS11: _WITH_PLAIN_ECDH.format("configure-pkcs11")},
         source="https://github.com/besu-eth/besu-hsm-plugin/blob/HEAD/docs/aws-CloudHSM/1GettingStarted.md",
         fact="java/EcdhWithoutKdf.java",
     ),
@@ -131,7 +149,11 @@ RULES = (
         brief="In FIPS mode, a hash shorter than the EC key needs `--enable-ecdsa-with-weak-hash-function`",
         use="signs with ECDSA and a hash that is shorter than the key",
         at_aws="off by default in FIPS mode",
-        remedy="Use a longer hash, or in FIPS mode pass `--enable-ecdsa-with-weak-hash-function` to `configure-…`",
+        remedy=_WITH_WEAK_HASH.format("configure-jce"),
+        by_way={
+            Way.PKCS11: _WITH_WEAK_HASH.format("configure-pkcs11"),
+            Way.COMMAND: "Give `--hash-function` a hash that is at least as long as the key",
+        },
         source=guide("ki-all"),
         fact="pkcs11/ecdsa_with_sha1.c",
     ),
@@ -162,6 +184,12 @@ RULES = (
         use="encrypts, decrypts, wraps or unwraps with RSA PKCS#1 v1.5",
         at_aws="refused in FIPS mode",
         remedy=f"Use OAEP, as in `RSA/ECB/OAEPWithSHA-256ANDMGF1Padding`, or {_NON_FIPS}",
+        by_way={
+            Way.PKCS11: f"Use `CKM_RSA_PKCS_OAEP`, or {_NON_FIPS}",
+            Way.SUNPKCS11: f"SunPKCS11 has no OAEP. Use that of CloudHSM's JCE provider, or {_NON_FIPS}",
+            Way.COMMAND: f"Use `rsa-oaep` in place of `rsa-pkcs`, or {_NON_FIPS}",
+            Way.SDK3: f"Use OAEP, with `-m 8`, or {_NON_FIPS}",
+        },
         source=guide("compliance-dep-notif"),
         fact="pkcs11/decrypt_pkcs1.c",
     ),
@@ -217,7 +245,15 @@ RULES = (
         use="finds no key with a label, generates a session key with that label, and encrypts or decrypts with it",
         at_aws="the key ends with the program, so nobody can decrypt the data after a restart",
         remedy="If the data must last, generate the key with `TOKEN` true, and test that with the drill `RESTART`",
+        by_way={
+            Way.PKCS11: "If the data must last, generate the key with `CKA_TOKEN` true",
+            Way.SUNPKCS11: "If the data must last, add `CKA_TOKEN = true` to `attributes(…)` in SunPKCS11's "
+            "configuration",
+            Way.COMMAND: "If the data must last, generate the key without `--session`",
+            Way.SDK3: "If the data must last, generate the key without `-sess`",
+        },
         source=guide("java-lib-attributes_5"),
+        pages=PAGES_OF_ATTRIBUTES,
     ),
     FindingRule(
         name="label-in-use",
@@ -227,6 +263,10 @@ RULES = (
         use="gives a persistent key the label of another key, which is not the other half of its pair",
         at_aws="the JCE's keystore throws at each lookup of that label, and `cloudhsm-cli` cannot select a key by it",
         remedy="Look for the key first, and make it only if it is missing; or give each key its own label",
+        by_way={
+            Way.COMMAND: "Look for the key first, with `key list --filter attr.label=LABEL`, and make it only if it is "
+            "missing; or give each key its own label"
+        },
         source=guide("java-lib-migrate_to_sdk5"),
     ),
     FindingRule(

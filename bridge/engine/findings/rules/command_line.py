@@ -38,9 +38,10 @@ RULES = (
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
         brief="`cloudhsm-cli` cannot import private or secret keys, as `hsmbridge import` does",
-        use="runs `hsmbridge import`",
+        use="imports keys or certificates with an hsmbridge-only command",
         at_aws="`cloudhsm-cli` imports public keys only",
-        remedy="Use `key unwrap`, or an SDK",
+        remedy="In production, import a key with `key unwrap` or an SDK, "
+        "and its certificates with `keytool -importcert`",
         source=guide("cloudhsm_cli-key-import-pem"),
     ),
     FindingRule(

@@ -3,6 +3,7 @@
 from bridge.engine.errors import ReturnCode
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.ways import Way
 
 _BEST_PRACTICES = guide("bp-application-integration")
 
@@ -24,6 +25,10 @@ RULES = (
         use="reads the same attributes of a key again for each operation",
         at_aws="each read is a request to the cluster",
         remedy="Read them once, and keep them",
+        by_way={
+            Way.LIBRARY: "Only the library can avoid these reads. Allow for their time when you measure production's "
+            "speed"
+        },
         source=_BEST_PRACTICES,
     ),
     FindingRule(
@@ -50,7 +55,12 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="makes many session keys at one place, and does not destroy them",
         at_aws="they fill the HSM, which then refuses all new keys",
-        remedy="Call `destroy` or `C_DestroyObject` after the last use, for both halves of a pair",
+        remedy="Call `destroy` after the last use, for both halves of a pair",
+        by_way={
+            Way.PKCS11: "Call `C_DestroyObject` after the last use, for both halves of a pair",
+            Way.SUNPKCS11: "SunPKCS11 destroys a key only after a garbage collection. Make it once and keep it, or use "
+            "CloudHSM's JCE provider, and call `destroy`",
+        },
         source=guide("bp-hsm-key-management"),
     ),
     FindingRule(

@@ -4,6 +4,7 @@ from bridge.engine.errors import ReturnCode
 from bridge.engine.findings.rules.keystore import ML_DSA_IN_TOOLS
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.ways import Way
 
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
@@ -46,7 +47,7 @@ RULES = (
         remedy="Use `ML-DSA`, and name the set in the attributes",
         source=_LISTED,
         fact="java/MlDsaSetNames.java",
-        in_tools=ML_DSA_IN_TOOLS,
+        by_way={Way.JDK_TOOL: ML_DSA_IN_TOOLS},
     ),
     FindingRule(
         name="ml-dsa-import",
@@ -57,7 +58,7 @@ RULES = (
         remedy="Generate them in the HSM, and verify others' signatures in software",
         source=_LISTED,
         fact="java/MlDsaImport.java",
-        in_tools=ML_DSA_IN_TOOLS,
+        by_way={Way.JDK_TOOL: ML_DSA_IN_TOOLS},
     ),
     FindingRule(
         name="ml-dsa-in-clear",
@@ -78,7 +79,7 @@ RULES = (
         remedy="Use its name",
         source=_LISTED,
         fact="java/NamesByOid.java",
-        in_tools="Give `-sigalg` or `-keyalg` a name, such as `SHA256withRSA` or `RSA`",
+        by_way={Way.JDK_TOOL: "Give `-sigalg` or `-keyalg` a name, such as `SHA256withRSA` or `RSA`"},
     ),
     FindingRule(
         name="short-names",
@@ -104,7 +105,7 @@ RULES = (
             REPLACEABLE: "This run has not shown whether the library does without them. To be sure, register CloudHSM, "
             "and give the library no provider"
         },
-        in_tools=_WITHOUT_PROVIDER_NAME,
+        by_way={Way.JDK_TOOL: _WITHOUT_PROVIDER_NAME},
     ),
     FindingRule(
         name="missing-service",
@@ -115,7 +116,7 @@ RULES = (
         at_aws="`getInstance` fails, as here",
         remedy="Name no provider for it, unless the code falls back to the JDK by itself",
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/54",
-        in_tools=_WITHOUT_PROVIDER_NAME,
+        by_way={Way.JDK_TOOL: _WITHOUT_PROVIDER_NAME},
     ),
     FindingRule(
         name="provider-rule",
@@ -133,6 +134,7 @@ RULES = (
         use="uses ECDH without a KDF while that is disabled",
         at_aws="refused",
         remedy="Use a KDF, or pass `--enable-ecdh-without-kdf` to `configure-jce`",
+        by_way={Way.PKCS11: "Use a KDF, or pass `--enable-ecdh-without-kdf` to `configure-pkcs11`"},
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/84",
         fact="java/EcdhWithoutKdf.java",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -183,6 +185,7 @@ RULES = (
         use="unwraps with AES/CBC and an IV of zeros",
         at_aws="refused by an hsm2m.medium",
         remedy="Have the key wrapped with a random IV, or with `AESWrap`",
+        by_way={Way.PKCS11: "Have the key wrapped with a random IV, or with `CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD`"},
         source=guide("ki-hsm2m-medium"),
         fact="java/CbcUnwrapWithZeroIv.java",
         code=ReturnCode.MECHANISM_PARAM_INVALID,
@@ -229,7 +232,9 @@ RULES = (
         remedy="Import the key once, with a `KeyFactory` or `SecretKeyFactory`",
         source=guide("ki-jce-sdk"),
         fact="java/SoftwareKeyInInit.java",
-        in_tools="Import the key with `keytool -importkeystore`, or do not make CloudHSM the first provider",
+        by_way={
+            Way.JDK_TOOL: "Import the key with `keytool -importkeystore`, or do not make CloudHSM the first provider"
+        },
     ),
     FindingRule(
         name="clear-keys",
@@ -261,10 +266,12 @@ RULES = (
         at_aws="that provider gets no bytes of the key, and cannot use it, as here",
         remedy="Pass CloudHSM to `getInstance`; or register it, name no provider, and set the key before parameters",
         source=guide("java-lib-configs-getencoded"),
-        in_tools=(
-            "To copy an extractable key to a file, first run `configure-jce "
-            "--enable-clear-key-extraction-in-software`. Any other key stays in the HSM"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "To copy an extractable key to a file, first run `configure-jce "
+                "--enable-clear-key-extraction-in-software`. Any other key stays in the HSM"
+            )
+        },
     ),
     FindingRule(
         name="rsa-without-exponent",

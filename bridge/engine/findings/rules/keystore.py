@@ -2,6 +2,7 @@
 
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.ways import Way
 
 ML_DSA_IN_TOOLS = (
     "Use `-keyalg RSA`, or generate the key with `cloudhsm-cli`. "
@@ -18,7 +19,7 @@ RULES = (
         at_aws="probably fails, if the JDK gives the key to SunEC",
         remedy="Pass the provider to `getInstance`",
         fact="java/EcdsaWithoutProvider.java",
-        in_tools="Use a key that was made with `-keyalg RSA`",
+        by_way={Way.JDK_TOOL: "Use a key that was made with `-keyalg RSA`"},
     ),
     FindingRule(
         name="cloudhsm-first",
@@ -29,7 +30,7 @@ RULES = (
         at_aws="operations that name no provider then use the HSM, which is slower",
         remedy="Register it last, and name it in `getInstance`",
         source=guide("keystore-prerequisites_5"),
-        in_tools="Make it the last provider in `java.security`, or name it only with `-providerClass`",
+        by_way={Way.JDK_TOOL: "Make it the last provider in `java.security`, or name it only with `-providerClass`"},
     ),
     FindingRule(
         name="found-as-service",
@@ -39,10 +40,12 @@ RULES = (
         use="lets the JDK find the provider by its name, or loads its jar as a module",
         at_aws="the jar may declare neither",
         remedy="Put the jar on the class path, and name the provider's class",
-        in_tools=(
-            "Pass the jar with `-J-cp -JFILE`, and use `-providerClass "
-            "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider`, not the provider's name"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "Pass the jar with `-J-cp -JFILE`, and use `-providerClass "
+                "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider`, not the provider's name"
+            )
+        },
     ),
     FindingRule(
         name="second-provider",
@@ -63,7 +66,7 @@ RULES = (
         at_aws="the jar unpacks its native library there; with noexec, SDK 5.6 did not start",
         remedy="Set `-Djava.io.tmpdir` to a writable folder that is not mounted noexec",
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/63",
-        in_tools="Pass `-J-Djava.io.tmpdir=FOLDER`, with a writable folder that is not mounted noexec",
+        by_way={Way.JDK_TOOL: "Pass `-J-Djava.io.tmpdir=FOLDER`, with a writable folder that is not mounted noexec"},
     ),
     FindingRule(
         name="credentials-not-latin1",
@@ -119,10 +122,12 @@ RULES = (
         remedy="Give each key its own label",
         source=guide("java-lib-migrate_to_sdk5"),
         fact="java/PairWithOneLabel.java",
-        in_tools=(
-            "Give each key its own label. For a pair: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS "
-            "attr.class=public-key --name label --value ALIAS-public`"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "Give each key its own label. For a pair: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS "
+                "attr.class=public-key --name label --value ALIAS-public`"
+            )
+        },
     ),
     FindingRule(
         name="alias-of-public-key",
@@ -142,10 +147,12 @@ RULES = (
         remedy="Add the chain under the key's label with `setKeyEntry`, or give the key the alias as its label",
         source=guide("keystore-third-party-tools_5"),
         fact="java/CertificateOfOtherAlias.java",
-        in_tools=(
-            "Give the key the certificate's alias as its label: `cloudhsm-cli key set-attribute --filter "
-            "attr.label=LABEL attr.class=private-key --name label --value ALIAS`"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "Give the key the certificate's alias as its label: `cloudhsm-cli key set-attribute --filter "
+                "attr.label=LABEL attr.class=private-key --name label --value ALIAS`"
+            )
+        },
     ),
     FindingRule(
         name="key-without-label",
@@ -160,10 +167,12 @@ RULES = (
         ),
         fact="java/KeyWithoutLabel.java",
         text='The given alias "{}" does not match label ""',
-        in_tools=(
-            "Leave out `-providerName`, and do not make CloudHSM the first provider: keytool then generates in "
-            "software. Or generate the key with `cloudhsm-cli`"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "Leave out `-providerName`, and do not make CloudHSM the first provider: keytool then generates in "
+                "software. Or generate the key with `cloudhsm-cli`"
+            )
+        },
     ),
     FindingRule(
         name="entry-twice",
@@ -194,7 +203,7 @@ RULES = (
         at_aws="it stays a session key, and is gone when the program ends",
         remedy="Call `store` after `setKeyEntry`, if the key is needed after a restart",
         source=guide("alternative-keystore_5"),
-        in_tools="The command failed before it saved the keystore: correct that error, and repeat it",
+        by_way={Way.JDK_TOOL: "The command failed before it saved the keystore: correct that error, and repeat it"},
     ),
     FindingRule(
         name="keytool-ec",

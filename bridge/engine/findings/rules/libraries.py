@@ -4,14 +4,11 @@ import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from bridge.engine.findings.rules.rule import JDK_TOOLS, FindingRule
+from bridge.engine.findings.rules.rule import FindingRule
+from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
 
 PAGE = "docs/java/libraries.md"
 
-# Words of the places that Java's Place writes, if a library has made the call.
-_CALLED_FROM = ", called from "
-_WITH_KEY_FROM = ", with a key from "
-_IN_A_LIBRARY = ", in a library"
 _DOMAIN_OF_ENTRY = re.compile(r" via (\w+\.\w+)")
 
 _NO_BYTES = ("null-encoding",)
@@ -316,24 +313,23 @@ LIBRARIES: Sequence[LibraryRemedy] = (
 
 def has_line_of_team(place: str) -> bool:
     """Return whether a place names the team's own code. One of PKCS#11 does not, nor may one on a library's thread."""
-    return "(" in place and not place.endswith(_IN_A_LIBRARY)
+    return "(" in place and not place.endswith(IN_A_LIBRARY)
 
 
 def remedy_at(rule: FindingRule, places: Sequence[str], details: Collection[str]) -> str:
     """Return the remedies that work at the places of a finding with these details, each once."""
-    usual = rule.remedy_for(details)
-    return ". ".join(dict.fromkeys(_special_remedy(rule, place, details) or usual for place in places)) or usual
+    remedies = (_library_remedy(rule, place, details) or rule.remedy_for(details, way_of(place)) for place in places)
+    return ". ".join(dict.fromkeys(remedies)) or rule.remedy_for(details)
 
 
-def _special_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
-    program, _, _ = place.partition(" from ")
-    if program in JDK_TOOLS:
-        return rule.in_tools
+def _library_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
+    way = way_of(place)
+    if way not in (Way.CODE, Way.LIBRARY):
+        return ""
 
-    call, _, _ = place.partition(_WITH_KEY_FROM)
-    is_in_library = any(words in place for words in (_CALLED_FROM, _WITH_KEY_FROM, _IN_A_LIBRARY))
+    call, _, _ = place.partition(WITH_KEY_FROM)
     for row in LIBRARIES:
-        fits = any(each in call for each in row.classes) if row.classes else is_in_library
+        fits = any(each in call for each in row.classes) if row.classes else way is Way.LIBRARY
         if fits and rule.name in row.findings and (not row.detail or row.detail in details):
             return f"{_way_to(row, call)}{row.remedy} (see hsmbridge's {PAGE}#{row.section})"
     return ""

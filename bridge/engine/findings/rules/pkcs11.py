@@ -268,8 +268,8 @@ RULES = (
         brief="SunPKCS11's keystore shows no private key, because the storage of certificates is off",
         use="lists certificates while their storage is off, so SunPKCS11's keystore shows none of its private keys",
         at_aws="the same, because the storage is off by default",
-        remedy="Turn it on in production, and add `configure-pkcs11 = --enable-certificate-storage` "
-        "to `hsmbridge.properties`",
+        remedy="Turn it on in production, and here with `hsmbridge configure --pkcs11 --enable-certificate-storage`. "
+        "Tests add `configure-pkcs11 = --enable-certificate-storage` to `hsmbridge.properties`",
         source=guide("pkcs11-certificate-storage"),
     ),
     FindingRule(
@@ -279,7 +279,8 @@ RULES = (
         brief="SunPKCS11's keystore hides a private key, because no certificate has its ID",
         use="lists certificates, and has a private key with no certificate of its ID, which SunPKCS11's keystore hides",
         at_aws="the same; an hsm1.medium stores no certificates",
-        remedy="Give the pair an ID and a certificate; in `hsmbridge.properties`, `certificate.LABEL = id=0x01`",
+        remedy="Give the pair an ID, and store a certificate with it, as `pkcs11-tool --write-object` does. "
+        "Tests add `certificate.LABEL = id=0x01` to `hsmbridge.properties`",
         source=guide("pkcs11-certificate-storage"),
     ),
     FindingRule(
@@ -309,7 +310,8 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="leaves out `CKA_SIGN` or similar, sets `CKA_PRIVATE` to false, or has a wrong template for plain ECDH",
         at_aws="the key is unusable or refused",
-        remedy="Change the attribute that the finding names, and test without `standard`",
+        remedy="Change the attribute that the finding names; pkcs11-tool has options such as `--private`. "
+        "Do not test with `HSMBRIDGE_PKCS11=standard`",
         source=_TABLES,
         fact="pkcs11/key_without_sign.c",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,

@@ -1,88 +1,133 @@
 """Rules of CloudHSM that a software provider lacks. hsmbridge refuses these calls in every mode."""
 
 from collections.abc import Mapping
+from typing import Any
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.ways import Way
 
 CALLERS_IV = "the caller's IV for AES-GCM"
 """The detail of ``unsupported-algorithm`` if PKCS#11 gets no room for the IV that the HSM generates."""
 
+CLEAR_EXTRACTION_OFF = "the setting for clear key extraction is off"
+"""The detail of ``key-not-extractable`` if the key's attributes would let it leave."""
 
-def _refusal(name: str, use: str, remedy: str, page: str, in_tools: str = "") -> FindingRule:
-    return FindingRule(name, Effect.REFUSE, Evidence.DOCUMENTED, use, "refused", remedy, guide(page), in_tools=in_tools)
+_IN_THE_REPORT = "PKCS#11 returns only a code, so read the HSM's message in the report"
+
+PAGES_OF_ATTRIBUTES = {
+    Way.PKCS11: guide("pkcs11-attributes-interpreting"),
+    Way.COMMAND: guide("cloudhsm_cli-key-attributes"),
+    Way.SDK3: guide("key-attribute-table"),
+}
+_PAGES_OF_COMMANDS = {Way.COMMAND: guide("cloudhsm_cli-reference"), Way.SDK3: guide("key_mgmt_util")}
+
+
+def _refusal(name: str, use: str, remedy: str, page: str, **others: Any) -> FindingRule:
+    return FindingRule(name, Effect.REFUSE, Evidence.DOCUMENTED, use, "refused", remedy, guide(page), **others)
 
 
 RULES = (
-    FindingRule(
+    _refusal(
         name="unsupported-algorithm",
-        effect=Effect.REFUSE,
-        evidence=Evidence.DOCUMENTED,
         use="asks for an algorithm, parameter or function that CloudHSM lacks",
-        at_aws="refused",
         remedy="Use one that AWS lists for your client",
-        source=guide("java-lib-supported_5"),
+        page="java-lib-supported_5",
         remedies={
             CALLERS_IV: "The HSM generates the IV: pass 12 zero bytes in `pIv`, and read the IV from there. SunPKCS11 "
             "cannot read it, and would lose your data: encrypt with CloudHSM's JCE provider, and call `getIV` after "
             "`doFinal`"
         },
+        by_way={
+            Way.JDK_TOOL: "Leave out `-sigalg`, or give it one that AWS lists, such as `SHA256withRSA`",
+            Way.COMMAND: "Use one that the command's `--help` lists",
+        },
         sources={CALLERS_IV: guide("pkcs11-mechanisms")},
-        in_tools="Leave out `-sigalg`, or give it one that AWS lists, such as `SHA256withRSA`",
+        pages={Way.PKCS11: guide("pkcs11-mechanisms"), **_PAGES_OF_COMMANDS},
     ),
     _refusal(
         name="unsupported-key",
         use="asks for a type, size or curve of key that CloudHSM lacks, or does not allow for that use",
         remedy="Use one that AWS lists for your client",
-        page="pkcs11-key-types",
-        in_tools=(
-            "Use `-keyalg RSA -keysize 2048`, 3072 or 4096, or `-keyalg AES -keysize 256`. Keep other keys, and "
-            "passwords, in a file with `-storetype PKCS12`"
-        ),
+        page="java-lib-keys_5",
+        by_way={
+            Way.JDK_TOOL: "Use `-keyalg RSA -keysize 2048`, 3072 or 4096, or `-keyalg AES -keysize 256`. Keep other "
+            "keys, and passwords, in a file with `-storetype PKCS12`",
+            Way.COMMAND: "Use one that the command's error or its `--help` names",
+        },
+        pages={Way.PKCS11: guide("pkcs11-key-types"), **_PAGES_OF_COMMANDS},
     ),
-    FindingRule(
+    _refusal(
         name="too-much-data",
-        effect=Effect.REFUSE,
-        evidence=Evidence.DOCUMENTED,
         use="gives AES-GCM, HMAC or Ed25519 more than about 16 KB, or another algorithm more than about 1 MB at once",
-        at_aws="refused",
         remedy="Split the data, or for a signature or MAC, use their hash",
-        source=guide("pkcs11-mechanisms"),
+        page="pkcs11-mechanisms",  # only this page has the limits of all algorithms
         remedies={
             "AES-GCM": "Encrypt pieces, each with its own IV",
             "HMAC": "Compute the HMAC of a hash of the data, also where you verify it",
             "Ed25519": "Sign and verify a hash of the data, or use Ed25519ph",
         },
-        in_tools="Use a key that was made with `-keyalg RSA`",
+        by_way={Way.JDK_TOOL: "Use a key that was made with `-keyalg RSA`"},
+        sources={"AES-GCM": guide("ki-jce-sdk")},
+        pages={Way.PKCS11: guide("pkcs11-mechanisms")},
     ),
     _refusal(
         name="key-usage",
         use="uses a key for something that its attributes do not allow",
-        remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`; for SunPKCS11, in `attributes(…)`",
-        page="cloudhsm_cli-key-attributes",
-        in_tools=(
-            "Let the key sign: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS attr.class=private-key "
-            "--name sign --value true`"
-        ),
+        remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`, or set it with "
+        "`cloudhsm-cli key set-attribute`",
+        page="java-lib-attributes_5",
+        by_way={
+            Way.JDK_TOOL: "Let the key sign: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS "
+            "attr.class=private-key --name sign --value true`",
+            Way.PKCS11: "Create the key with that attribute, such as `CKA_SIGN` or `CKA_DERIVE`, or set it with "
+            "`cloudhsm-cli key set-attribute`",
+            Way.SUNPKCS11: "If SunPKCS11 creates the key, add that attribute, such as `CKA_SIGN`, to `attributes(…)` "
+            "in its configuration. Otherwise set it with `cloudhsm-cli key set-attribute`",
+            Way.COMMAND: "Create the key with that attribute, such as `sign=true`, or set it with `key set-attribute`",
+            Way.SDK3: "Set that attribute, such as `OBJ_ATTR_WRAP`, with `setAttribute` of `cloudhsm_mgmt_util`",
+        },
+        pages=PAGES_OF_ATTRIBUTES,
     ),
     _refusal(
         name="key-not-extractable",
         use="wraps or exports a key that may not leave the HSM that way",
         remedy="Use the key in the HSM, or check its `EXTRACTABLE` and `WRAP_WITH_TRUSTED`",
-        page="cloudhsm_cli-key-attributes",
+        page="java-lib-attributes_5",
+        remedies={
+            CLEAR_EXTRACTION_OFF: "Use the key in the HSM, or run "
+            "`configure-jce --enable-clear-key-extraction-in-software`"
+        },
+        by_way={
+            Way.PKCS11: "Use the key in the HSM, or create it with `CKA_EXTRACTABLE` true. With "
+            "`CKA_WRAP_WITH_TRUSTED`, wrap it with a trusted key",
+            Way.COMMAND: "Use the key in the HSM, or create it with `extractable=true`, and export it with `key wrap`. "
+            "With `wrap-with-trusted`, that takes a trusted key",
+            Way.SDK3: "Use the key in the HSM, or create it without `-nex`. With `OBJ_ATTR_WRAP_WITH_TRUSTED`, wrap it "
+            "with a trusted key",
+        },
+        sources={CLEAR_EXTRACTION_OFF: guide("java-lib-configs-getencoded")},
+        pages=PAGES_OF_ATTRIBUTES,
     ),
     _refusal(
         name="refused-attribute",
         use="leaves out an attribute of a key or certificate, or gives one or a value that CloudHSM does not allow",
         remedy="Change the attribute that the error names",
-        page="cloudhsm_cli-key-attributes",
+        page="java-lib-attributes_5",
+        by_way={
+            Way.PKCS11: f"{_IN_THE_REPORT}. Change the attribute that it names",
+            Way.SUNPKCS11: "Change the attribute that the HSM's message in the report names, with `attributes(…)` in "
+            "SunPKCS11's configuration",
+        },
+        pages=PAGES_OF_ATTRIBUTES,
     ),
     _refusal(
         name="not-permitted",
         use="does what only a key's owner, another role or a quorum may do, or nobody",
         remedy="Follow the error, which names the user, the approval or the rule",
         page="manage-hsm-users",
+        by_way={Way.PKCS11: f"{_IN_THE_REPORT}. It names the user, the approval or the rule"},
     ),
     _refusal(
         name="refused-credentials",
@@ -101,10 +146,12 @@ RULES = (
         use="deletes or replaces a key through the KeyStore, or stores it under another alias than its label",
         remedy="Use the label as the alias, and delete a key with its `destroy()`",
         page="alternative-keystore_5",
-        in_tools=(
-            "Choose another alias, or delete the key with `cloudhsm-cli key delete`. To rename it, run `hsmbridge "
-            "keytool -changealias`, which prints the steps"
-        ),
+        by_way={
+            Way.JDK_TOOL: (
+                "Choose another alias, or delete the key with `cloudhsm-cli key delete`. To rename it, run `hsmbridge "
+                "keytool -changealias`, which prints the steps"
+            )
+        },
     ),
 )
 

@@ -1,14 +1,13 @@
 """The form of a rule."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from enum import StrEnum
 from types import MappingProxyType
 from typing import NamedTuple
 
 from bridge.engine.errors import ReturnCode
-
-JDK_TOOLS = frozenset({"keytool", "jarsigner"})
-"""The places of findings in the JDK's own tools."""
+from bridge.engine.findings.rules.ways import JDK_TOOLS as JDK_TOOLS
+from bridge.engine.findings.rules.ways import Way
 
 
 class Effect(StrEnum):
@@ -44,8 +43,9 @@ class FindingRule(NamedTuple):
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
         unless_refused: advice that is added to the remedy only if the program has not met the refusal.
         remedies: for some details, such as an algorithm, a remedy that replaces the general one.
-        in_tools: the remedy for a user of keytool or jarsigner, who has options and commands, and no code.
+        by_way: for some ways in, a remedy that replaces both, because their users cannot follow those.
         sources: for some details, a page that replaces the general one.
+        pages: for some ways in, a page that replaces both.
     """
 
     name: str
@@ -60,16 +60,26 @@ class FindingRule(NamedTuple):
     code: ReturnCode = ReturnCode.FUNCTION_NOT_SUPPORTED
     unless_refused: str = ""
     remedies: Mapping[str, str] = MappingProxyType({})
-    in_tools: str = ""
+    by_way: Mapping[Way, str] = MappingProxyType({})
     sources: Mapping[str, str] = MappingProxyType({})
+    pages: Mapping[Way, str] = MappingProxyType({})
     brief: str = ""
 
-    def source_for(self, details: Iterable[str]) -> str:
-        """Return the page that fits all these details, or else the general one."""
-        fitting = {self.sources.get(detail, self.source) for detail in details}
+    def source_for(self, details: Collection[str], ways: Collection[Way] = (Way.CODE,)) -> str:
+        """Return the page that fits all these details and ways in, or else the general one."""
+        fitting = {
+            _of_way(self.pages, way) or self.sources.get(detail, self.source) for detail in details for way in ways
+        }
         return fitting.pop() if len(fitting) == 1 else self.source
 
-    def remedy_for(self, details: Iterable[str]) -> str:
-        """Return the remedies that fit these details, each once."""
+    def remedy_for(self, details: Iterable[str], way: Way = Way.CODE) -> str:
+        """Return the remedy of a way in, or else those that fit these details, each once."""
         fitting = {self.remedies.get(detail, self.remedy) for detail in details}
-        return ". ".join(sorted(fitting)) or self.remedy
+        return _of_way(self.by_way, way) or ". ".join(sorted(fitting)) or self.remedy
+
+
+def _of_way(texts: Mapping[Way, str], way: Way) -> str:
+    """Return the text for a way in; empty if it has none. What holds for PKCS#11 also holds for SunPKCS11."""
+    if way is Way.SUNPKCS11 and way not in texts:
+        way = Way.PKCS11
+    return texts.get(way, "")
