@@ -157,3 +157,10 @@ def test_a_program_and_a_tool_each_get_their_remedy():
 
     assert finding["places"] == ["App.main(App.java:1)", "keytool from test_keys.py::test_new"]
     assert finding["remedy"] == f"{rule.remedy}. {rule.by_way[Way.JDK_TOOL]}"
+
+
+def test_a_user_of_keytool_is_not_told_to_call_destroy(stock):
+    output = keytool(stock, "-delete -alias old", code=1)
+
+    assert "`hsmbridge key delete --filter" in output
+    assert "destroy()" not in output + remedies(stock)["refused-entry"]

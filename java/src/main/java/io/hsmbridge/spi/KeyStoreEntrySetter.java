@@ -127,9 +127,6 @@ final class KeyStoreEntrySetter {
 
     if (!found.isEmpty() && !certificateOfNoKey) {
       KeyStoreEntry key = found.get(0);
-      // A command does not see the session keys of a program.
-      String command =
-          key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
       throw Refusal.attach(
           "refused-entry",
           "deleteEntry",
@@ -138,11 +135,21 @@ final class KeyStoreEntrySetter {
               "The keystore never destroys HSM keys. Remove \""
                   + Quoting.printable(alias)
                   + "\" with "
-                  + command
-                  + "Destroyable.destroy() of the key object."));
+                  + howToDestroy(key)
+                  + "."));
     }
 
     certificates.put(alias, false, List.of());
+  }
+
+  /** A command does not see the session keys of a program, and a user of keytool has no code. */
+  private static String howToDestroy(KeyStoreEntry key) {
+    String inCode = "Destroyable.destroy() of the key object";
+    if (!key.isPersistent()) {
+      return inCode;
+    }
+    String command = "`hsmbridge key delete " + key.filter() + "`";
+    return JdkTools.NAME.isEmpty() ? command + ", or with " + inCode : command;
   }
 
   private List<KeyStoreEntry> findOrFail(String alias) {
