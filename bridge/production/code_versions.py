@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.engine.findings.rules.rule import JDK_TOOLS
+from bridge.engine.findings.rules.ways import is_whole_program
 
 Versions = Mapping[str, Mapping[str, str]]
 """For a folder of classes, a jar or a source file: a digest of the :data:`WHOLE`, and one of some of its classes."""
@@ -65,7 +65,7 @@ class Code:
 def _classes_of(place: str, known: Set[str]) -> set[str]:
     """Return the known classes that a place names: its own with its package, and its test's by the file alone."""
     own, _, test = place.partition(" from ")
-    if own in JDK_TOOLS:
+    if is_whole_program(own):
         return _classes_of(test, known)
 
     caller = own.partition("(")[0].rpartition(".")[0].partition("$")[0]

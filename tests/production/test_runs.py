@@ -80,8 +80,9 @@ def test_a_finding_outlasts_a_change_of_a_class_with_its_name_in_another_package
 
 
 @pytest.mark.parametrize(("name", "code"), [("Signer", 0), ("Other", 3)])
-def test_a_finding_of_keytool_ends_with_the_class_of_its_test(file, classes, name, code):
-    RunReport().publish(counted([("keytool-ec", "", "keytool from shop.Signer.signs", 1)]))
+@pytest.mark.parametrize("program", ["keytool", "cloudhsm-cli key wrap", "a PKCS#11 call in java"])
+def test_a_finding_of_a_program_ends_with_the_class_of_its_test(file, classes, name, code, program):
+    RunReport().publish(counted([("keytool-ec", "", f"{program} from shop.Signer.signs", 1)]))
     (classes / f"{name}.class").write_text("second")
     RunReport().publish(counted([SIGNED]))
     assert check(file) == code

@@ -6,7 +6,6 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 from bridge.engine.errors import ReturnCode
-from bridge.engine.findings.rules.ways import JDK_TOOLS as JDK_TOOLS
 from bridge.engine.findings.rules.ways import Way
 
 
