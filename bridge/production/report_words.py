@@ -16,6 +16,7 @@ from bridge.engine.findings.rules.table import (
     FINDINGS,
     MAY_EXPLAIN_FAILURES,
 )
+from bridge.engine.findings.rules.ways import program_words
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.blind_spots import BlindSpots, FailedCall, is_of_pkcs11
@@ -252,9 +253,7 @@ def _where(failure: FailedCall) -> str:
         return f"at {place}"
 
     program, separator, test = place.partition(" from ")
-    if program.removesuffix(".exe") in ("java", "javaw"):
-        program = "a Java program"
-    return f"called by {program}{separator}{test}"
+    return f"called by {program_words(program)}{separator}{test}"
 
 
 def not_shown(report: Report) -> Iterator[BlindSpot]:

@@ -9,7 +9,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, SessionRules
 from bridge.engine.findings.observations import Observation, Outcome
 from bridge.engine.findings.rules.table import FINDINGS, WITH_SEVERAL_WAYS
-from bridge.engine.findings.rules.ways import Way, way_of
+from bridge.engine.findings.rules.ways import Way, pkcs11_place, way_of
 from bridge.production.collection import collect
 from bridge.production.judge import Finding, finding_for, judge
 from bridge.testing.run_report import of_test
@@ -44,6 +44,7 @@ def at(name: str, place: str, detail: str = "") -> Finding:
         ("keytool from shop.Signer.signs", Way.JDK_TOOL),
         ("a PKCS#11 call", Way.PKCS11),
         ("C_GenerateKey in nginx", Way.PKCS11),
+        (pkcs11_place("javaw.exe"), Way.SUNPKCS11),
         ("a PKCS#11 call in java.exe from shop.Signer.signs", Way.SUNPKCS11),
         ("C_GenerateKey in keytool", Way.SUNPKCS11),
         ("cloudhsm-cli key wrap aes-no-pad from test_keys.py::test_wrap", Way.COMMAND),

@@ -43,6 +43,7 @@ def test_remedy_for_switch(cloudhsm):
 
 @pytest.mark.programs
 def test_the_printed_remedies_work(machine, tmp_path):
+    machine.environment["HSMBRIDGE_REPORT_VERBOSE"] = "true"  # for the advice on the rate
     output = run(machine, tmp_path, TESTS)
 
     assert output.count("give the test the fixture cloudhsm_provider") == 1

@@ -14,7 +14,9 @@ IN_A_LIBRARY = ", in a library"
 _BEFORE_TEST = " from "
 _ANY_FUNCTION = "a PKCS#11 call"
 _PKCS11_CALL = re.compile(rf"(?:C_\w+|{_ANY_FUNCTION})(?: in (?P<program>.*?)(?:\.exe)?)?")
-_JVMS = JDK_TOOLS | {"java", "javaw"}
+_LAUNCHERS = ("java", "javaw")
+_JAVA_PROGRAM = "a Java program"
+_JVMS = {*JDK_TOOLS, *_LAUNCHERS, _JAVA_PROGRAM}
 
 
 class Way(StrEnum):
@@ -36,9 +38,14 @@ _WAY_OF_PROGRAM = {
 }
 
 
+def program_words(process: str) -> str:
+    """Return what to call a process. The name ``java`` would read like a place in the team's code."""
+    return _JAVA_PROGRAM if process.removesuffix(".exe") in _LAUNCHERS else process
+
+
 def pkcs11_place(program: str, function: str = _ANY_FUNCTION) -> str:
     """Return the place of a call of PKCS#11, whose module knows at most the name of its process."""
-    return f"{function} in {program}" if program else function
+    return f"{function} in {program_words(program)}" if program else function
 
 
 def way_of(place: str) -> Way:
