@@ -112,11 +112,9 @@ class Plan:
         if not self.refuses_logins or not self.last_refusals:
             return self.refuses_logins
 
-        # Each account has its own pause. One that comes late shares the pause of the others.
-        last = max(self.last_refusals.values())
-        if user is not None:
-            last = self.last_refusals.get(user, last)
-        return time.monotonic() - last < self.pause
+        # Each account has its own pause, which begins with its first refusal.
+        last = max(self.last_refusals.values()) if user is None else self.last_refusals.get(user)
+        return last is None or time.monotonic() - last < self.pause
 
     def check_login(self, user: str) -> None:
         """Count a login that comes without a pause.
@@ -163,8 +161,11 @@ def edit_plan(home: Path) -> Iterator[Plan]:
             try:
                 yield plan
             finally:
+                # Without the defaults, an older command can read the plan of each drill that has no newer field.
+                defaults = asdict(Plan())
+                chosen = {name: value for name, value in asdict(plan).items() if value != defaults[name]}
                 file.seek(0)
-                file.write(f"{json.dumps(asdict(plan))}\n")
+                file.write(f"{json.dumps(chosen)}\n")
 
 
 def _is_marked(hsms: HsmGroup) -> bool:

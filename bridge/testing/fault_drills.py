@@ -66,9 +66,12 @@ class Outcome:
         return not self.errors
 
     def __repr__(self) -> str:
-        text = f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded"
         if self.logins:
-            text += f" and {self.logins} logins were tried"
+            logins = "1 login" if self.logins == 1 else f"{self.logins} logins"
+            calls = "1 call" if self.calls == 1 else f"{self.calls} calls"
+            text = f"{DRILLS[self.drill]}, the program tried {logins} in {calls}"
+        else:
+            text = f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded"
 
         if self.locked:
             text += ", which locks the account"
@@ -241,7 +244,7 @@ class _Drill:
         longest = min(plan.longest_pauses[user] for user in locked)
         advice = (
             f"Before the fifth login, the program must stop, or pause for {self._pause:g} s, a tenth of the drill's "
-            f"patience. Its longest pause was {math.floor(longest * 10) / 10:g} s."
+            f"patience. Its longest pause until then was {math.floor(longest * 10) / 10:g} s."
         )
 
         # Half, because the measured pause includes the time of the calls, which differs from run to run.

@@ -87,7 +87,7 @@ def test_a_service_that_keeps_trying_locks_its_account(hsm, clock, pauses):
     outcome = hsm.drill("refuse-login", Service(hsm, clock, pauses).log_in)
 
     assert outcome.recovered is False
-    assert "5 logins were tried, which locks the account" in str(outcome)
+    assert f"tried 5 logins in {outcome.calls} calls, which locks the account" in str(outcome)
     assert outcome.errors[0].code is ReturnCode.PIN_INCORRECT
 
 
@@ -165,7 +165,7 @@ def test_the_advised_patience_lets_a_short_pause_pass(hsm, clock, pause):
 def test_no_patience_is_advised_for_a_service_without_a_pause(hsm, clock):
     sentence = str(hsm.drill("refuse-login", retrying(hsm, clock, [])))
 
-    assert "pause for 3 s, a tenth of the drill's patience. Its longest pause was 0 s. The first" in sentence
+    assert "pause for 3 s, a tenth of the drill's patience. Its longest pause until then was 0 s. The first" in sentence
 
 
 def test_the_advice_is_in_the_callers_language(hsm, clock):
@@ -195,6 +195,20 @@ def test_each_account_has_its_own_pause(clock, other_pause, locks):
                     service.log_in()
 
         assert hsm.drill("refuse-login", request).locked is locks
+
+
+def test_the_pause_of_one_account_does_not_protect_another(clock):
+    with TemporaryHsm(users={"orders": "test-password", "reports": "test-password"}) as hsm:
+        hsm.session.logout()
+
+        def start():
+            for user, tries in (("orders", 1), ("reports", 5)):
+                for _ in range(tries):
+                    with suppress(HsmError):
+                        hsm.session.login(Role.CRYPTO_USER, user, b"test-password")
+                clock.sleep(4)
+
+        assert hsm.drill("refuse-login", start).locked
 
 
 @pytest.mark.parametrize(("start", "fails_before"), [(2, False), (20, True)])
