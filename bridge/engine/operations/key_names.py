@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
-from bridge.engine.errors import HsmError
 from bridge.engine.keys.attributes import Attribute, ObjectClass
 from bridge.engine.model.objects import HsmObject, is_visible
 from bridge.engine.operations.context import Context
@@ -37,19 +37,12 @@ def record_reused_labels(context: Context, named: Sequence[HsmObject]) -> None:
         return
 
     for obj in named:
-        if obj.label and any(_is_rival(other, obj) for other in _keys_with_label(context, obj.label)):
+        if obj.label and context.hsm.has_key_with_label(obj.label, partial(_is_rival, obj)):
             with context.session.program as program:
                 program.labels_in_use.given(obj.handle, context.place_of("label-in-use"))
 
 
-def _keys_with_label(context: Context, label: str) -> Sequence[HsmObject]:
-    try:
-        return context.hsm.keys_with_label(label)
-    except HsmError:  # a damaged key fails a search, but must not keep a new key out
-        return ()
-
-
-def _is_rival(other: HsmObject, obj: HsmObject) -> bool:
+def _is_rival(obj: HsmObject, other: HsmObject) -> bool:
     public_key = obj.attributes.get(Attribute.PUBLIC_KEY_INFO)
     has_same_public_key = public_key is not None and other.attributes.get(Attribute.PUBLIC_KEY_INFO) == public_key
     is_other_half = has_same_public_key and other.object_class is not obj.object_class

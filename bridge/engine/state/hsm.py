@@ -369,6 +369,11 @@ class State(Locking):
         with self.lock:
             return self._keys.keys_with_label(label)
 
+    def has_key_with_label(self, label: str, matches: Callable[[HsmObject], bool]) -> bool:
+        """Return whether a token key of a label matches, as of the last refresh and without damaged ones."""
+        with self.lock:
+            return self._keys.has_key_with_label(label, matches)
+
     def handles_with_id(self, identifier: Value) -> set[int]:
         """Return the private and secret token keys of an ID as of the last refresh, without damaged ones."""
         with self.lock:

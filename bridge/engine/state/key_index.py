@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -75,18 +75,24 @@ class TokenKeys:
         Raises:
             HsmError: ``DEVICE_ERROR`` if one of them was tampered with; if there are none, as :meth:`all`.
         """
-        if self._was_searched:
-            self._index()
-            handles = list(self._labels.get(label, ()))
-        else:
-            # Most commands look for one label: an index would take them longer.
-            handles = [handle for handle, stored in self._stored.items() if stored.has_label(label)]
-            self._was_searched = True
-
-        found = [self.get(handle) for handle in handles]
+        found = [self.get(handle) for handle in self._handles_with_label(label)]
         if not found:
             self._require_intact()
         return [key for key in found if key is not None]
+
+    def has_key_with_label(self, label: str, matches: Callable[[HsmObject], bool]) -> bool:
+        """Return whether an intact key of a label matches."""
+        of_label = (self._stored[handle] for handle in self._handles_with_label(label))
+        return any(stored.is_intact and matches(stored.key) for stored in of_label)
+
+    def _handles_with_label(self, label: str) -> Iterable[int]:
+        if self._was_searched:
+            self._index()
+            return self._labels.get(label, ())
+
+        # Most commands look for one label: an index would take them longer.
+        self._was_searched = True
+        return [handle for handle, stored in self._stored.items() if stored.has_label(label)]
 
     def handles_with_id(self, identifier: Value) -> set[int]:
         """Return the intact private and secret keys of an ID; the first call reads all keys."""
