@@ -297,6 +297,7 @@ def test_what_the_engine_observes_gets_its_line_in_java(daemon, java, story):
         ("c", "find-or-create master", "data-under-session-key", "C_GenerateKey"),
         ("java", "persistent orders, persistent orders", "label-in-use", "(Stories.java:"),
         ("hosted_java", "persistent cards, persistent cards", "label-in-use", "(Stories.java:"),
+        ("java", "stored-late bills", "label-in-use", "(Stories.java:"),
         ("c", "persistent mails, persistent mails", "label-in-use", "C_GenerateKey"),
     ],
 )

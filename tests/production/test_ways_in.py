@@ -10,6 +10,7 @@ from bridge.engine import HsmError, SessionRules
 from bridge.engine.findings.observations import Observation, Outcome
 from bridge.engine.findings.rules.table import FINDINGS, WITH_SEVERAL_WAYS
 from bridge.engine.findings.rules.ways import Way, pkcs11_place, way_of
+from bridge.pkcs11.keys import _FUNCTIONS
 from bridge.production.collection import collect
 from bridge.production.judge import Finding, finding_for, judge
 from bridge.testing.run_report import of_test
@@ -43,7 +44,7 @@ def at(name: str, place: str, detail: str = "") -> Finding:
         (IN_JJWT, Way.LIBRARY),
         ("keytool from shop.Signer.signs", Way.JDK_TOOL),
         ("a PKCS#11 call", Way.PKCS11),
-        ("C_GenerateKey in nginx", Way.PKCS11),
+        *((pkcs11_place("nginx", function), Way.PKCS11) for function in _FUNCTIONS.values()),
         (pkcs11_place("javaw.exe"), Way.SUNPKCS11),
         ("a PKCS#11 call in java.exe from shop.Signer.signs", Way.SUNPKCS11),
         ("C_GenerateKey in keytool", Way.SUNPKCS11),

@@ -100,7 +100,8 @@ def test_the_class_replaces_the_name_of_the_provider(stock):
 
 def test_an_unknown_signature_names_the_option_and_the_report(stock):
     output = keytool(stock, "-certreq -alias old -sigalg MD5withRSA", code=1)
-    assert "(-sigalg in the JDK's tools), or see why with `hsmbridge report`" in output
+    assert "choose another -sigalg, or see why with `hsmbridge report`" in output
+    assert "addProvider" not in output
     assert "Leave out `-sigalg`" in remedies(stock)["unsupported-algorithm"]
 
     keytool(stock, "-certreq -alias old -sigalg 1.2.840.113549.1.1.11")

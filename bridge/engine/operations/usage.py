@@ -137,6 +137,7 @@ def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType
         raise HsmError(
             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
             f"{obj} may not be used for {mechanism}: {reason}. {remedy}",
+            detail=reason,
         )
 
 

@@ -112,6 +112,15 @@ public final class Stories {
         generator.init(label.put(KeyAttribute.SIZE, 256).put(KeyAttribute.TOKEN, true).build());
         generator.generateKey();
       }
+      case "stored-late" -> {
+        KeyGenerator generator = KeyGenerator.getInstance("AES", hsm);
+        var label = new KeyAttributesMapBuilder().put(KeyAttribute.LABEL, step[1]);
+        generator.init(label.put(KeyAttribute.SIZE, 256).build());
+        keys.setKeyEntry(step[1], generator.generateKey(), null, null);
+        generator.init(label.put(KeyAttribute.TOKEN, true).build());
+        generator.generateKey();
+        keys.store(java.io.OutputStream.nullOutputStream(), "password".toCharArray());
+      }
       case "rsa" -> KeyPairGenerator.getInstance("RSA", hsm).initialize(Integer.parseInt(step[1]));
       case "destroy" -> ((SecretKey) keys.getKey(step[1], null)).destroy();
       default -> runOnlyInJava(step);

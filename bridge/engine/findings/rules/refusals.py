@@ -37,7 +37,9 @@ RULES = (
         remedies={
             CALLERS_IV: "The HSM generates the IV: pass 12 zero bytes in `pIv`, and read the IV from there. SunPKCS11 "
             "cannot read it, and would lose your data: encrypt with CloudHSM's JCE provider, and call `getIV` after "
-            "`doFinal`"
+            "`doFinal`",
+            "C_CopyObject": "Create the key with the attributes that it needs. SunPKCS11's `setKeyEntry` copies a key, "
+            "so create persistent keys with `cloudhsm-cli`",
         },
         by_way={
             Way.JDK_TOOL: "Leave out `-sigalg`, or give it one that AWS lists, such as `SHA256withRSA`",
@@ -75,18 +77,17 @@ RULES = (
     _refusal(
         name="key-usage",
         use="uses a key for something that its attributes do not allow",
-        remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`, or set it with "
-        "`cloudhsm-cli key set-attribute`",
+        remedy="Create the key with that `KeyAttribute` set to true, or set it with `cloudhsm-cli key set-attribute`",
         page="java-lib-attributes_5",
         by_way={
             Way.JDK_TOOL: "Let the key sign: `cloudhsm-cli key set-attribute --filter attr.label=ALIAS "
             "attr.class=private-key --name sign --value true`",
-            Way.PKCS11: "Create the key with that attribute, such as `CKA_SIGN` or `CKA_DERIVE`, or set it with "
+            Way.PKCS11: "Create the key with that attribute (`CKA_…`) set to true, or set it with "
             "`cloudhsm-cli key set-attribute`",
-            Way.SUNPKCS11: "If SunPKCS11 creates the key, add that attribute, such as `CKA_SIGN`, to `attributes(…)` "
+            Way.SUNPKCS11: "If SunPKCS11 creates the key, add that attribute (`CKA_… = true`) to `attributes(…)` "
             "in its configuration. Otherwise set it with `cloudhsm-cli key set-attribute`",
-            Way.COMMAND: "Create the key with that attribute, such as `sign=true`, or set it with `key set-attribute`",
-            Way.SDK3: "Set that attribute, such as `OBJ_ATTR_WRAP`, with `setAttribute` of `cloudhsm_mgmt_util`",
+            Way.COMMAND: "Create the key with that attribute (`name=true`), or set it with `key set-attribute`",
+            Way.SDK3: "Set that attribute (`OBJ_ATTR_…`) with `setAttribute` of `cloudhsm_mgmt_util`",
         },
         pages=PAGES_OF_ATTRIBUTES,
     ),
@@ -146,10 +147,15 @@ RULES = (
         use="deletes or replaces a key through the KeyStore, or stores it under another alias than its label",
         remedy="Use the label as the alias, and delete a key with its `destroy()`",
         page="alternative-keystore_5",
+        remedies={
+            "deleteEntry": "Delete a key with its `destroy()`",
+            "setKeyEntry": "Use the key's label as the alias",
+            "an alias in use": "Look for the entry first, and add it only if it is missing; or choose another alias",
+        },
         by_way={
             Way.JDK_TOOL: (
-                "Choose another alias, or delete the key with `cloudhsm-cli key delete`. To rename it, run `hsmbridge "
-                "keytool -changealias`, which prints the steps"
+                "Delete a key with `cloudhsm-cli key delete`. Give a new key a free alias. To rename one, `hsmbridge "
+                "keytool -changealias` prints the steps"
             )
         },
     ),

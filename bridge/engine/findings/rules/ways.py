@@ -13,7 +13,7 @@ IN_A_LIBRARY = ", in a library"
 
 _BEFORE_TEST = " from "
 _ANY_FUNCTION = "a PKCS#11 call"
-_PKCS11_CALL = re.compile(rf"(?:C_\w+|{_ANY_FUNCTION})(?: in (?P<program>.*?)(?:\.exe)?)?")
+_PKCS11_CALL = re.compile(rf"(?:C_\w+(?: or C_\w+)?|{_ANY_FUNCTION})(?: in (?P<program>.*?)(?:\.exe)?)?")
 _LAUNCHERS = ("java", "javaw")
 _JAVA_PROGRAM = "a Java program"
 _JVMS = {*JDK_TOOLS, *_LAUNCHERS, _JAVA_PROGRAM}

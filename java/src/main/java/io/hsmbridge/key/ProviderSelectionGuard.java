@@ -1,5 +1,6 @@
 package io.hsmbridge.key;
 
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.caller.KeyOrigin;
 import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.connection.ExceptionMapping;
@@ -73,10 +74,18 @@ public final class ProviderSelectionGuard {
                     + (key.isDestroyed()
                         ? " is destroyed."
                         : " stays in the HSM, so only its own provider can use it. If that is registered, it lacks"
-                            + " the algorithm, as for SHA-3, or has refused the key: choose another algorithm (-sigalg in"
-                            + " the JDK's tools), or see why with `hsmbridge report` or with"
-                            + " getInstance(algorithm, keyStore.getProvider())."
-                            + " Otherwise register it with Security.addProvider."))));
+                            + " the algorithm, as for SHA-3, or has refused the key: "
+                            + remedy()))));
+  }
+
+  private static String remedy() {
+    if (JdkTools.NAME.isEmpty()) {
+      return "choose another algorithm, or see why with `hsmbridge report` or with"
+          + " getInstance(algorithm, keyStore.getProvider())."
+          + " Otherwise register it with Security.addProvider.";
+    }
+    return "choose another -sigalg, or see why with `hsmbridge report`."
+        + " Otherwise name it with -providerClass.";
   }
 
   /**

@@ -158,14 +158,18 @@ final class KeyStoreEntryGetter {
       return new KeyStore.SecretKeyEntry((SecretKey) key);
     }
     if (key != null && chain == null) {
+      String remedy =
+          JdkTools.NAME.isEmpty()
+              ? "Use getKey, or give it a certificate chain with setKeyEntry or `hsmbridge import`."
+              : "Give it a certificate chain with `hsmbridge import`.";
       throw Refusal.ofThisProvider(
           "getEntry for a key without a certificate",
           new KeyStoreException(
               "The key \""
                   + Quoting.printable(alias)
                   + "\" has no certificate in this keystore, so it is no"
-                  + " complete PrivateKeyEntry. Use getKey, or give it a certificate chain with setKeyEntry"
-                  + " or `hsmbridge import`."));
+                  + " complete PrivateKeyEntry. "
+                  + remedy));
     }
     if (key != null) {
       return privateKeyEntry(alias, (PrivateKey) key, chain);

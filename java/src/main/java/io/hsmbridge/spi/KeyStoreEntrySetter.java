@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
@@ -181,6 +182,7 @@ final class KeyStoreEntrySetter {
     for (Long handle : List.copyOf(toPersist)) {
       try {
         connection.engine().setAttributes(handle, Map.of(Attributes.TOKEN, true));
+        connection.observer().madePersistentKey(handle, CallSite.current());
       } catch (HsmException e) {
         if (e.code() != ReturnCodes.OBJECT_HANDLE_INVALID) {
           throw e;
@@ -336,7 +338,7 @@ final class KeyStoreEntrySetter {
   private KeyStoreException inUse(String alias, String user) {
     return Refusal.attach(
         "refused-entry",
-        "setKeyEntry",
+        "an alias in use",
         Work.NONE,
         new KeyStoreException(
             "The alias \""

@@ -29,7 +29,9 @@ public final class AttributeValues {
       case "MLDSA_ALGORITHM" ->
           " Use MldsaAlgorithm.MlDsa44, MldsaAlgorithm.MlDsa65 or MldsaAlgorithm.MlDsa87, of the"
               + " package com.amazonaws.cloudhsm.jce.jni.";
-      case "SIZE" -> " Use a number of bits: for AES 128, 192 or 256.";
+      case "SIZE" ->
+          " Use a number of bits: for AES 128, 192 or 256, for DESede 192, and for a generic secret a"
+              + " multiple of 8.";
       case "MODULUS_BITS" -> " Use a number of bits, such as 2048, 3072 or 4096.";
       case "PUBLIC_EXPONENT" -> " The usual one is BigInteger.valueOf(65537).toByteArray().";
       case "MODULUS",
