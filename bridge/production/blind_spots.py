@@ -9,6 +9,8 @@ from typing import TypedDict
 from bridge.engine.findings.observations import DRILL, FAILED, INPUT, REPETITIONS, Observation, Outcome
 from bridge.production.judge import REPEATS, SESSION_KEYS
 
+_DRILLS = {"restarts": {"restart"}, "lost HSMs": {"lose-hsm", "replace-hsm"}, "busy HSMs": {"throttle"}}
+
 
 class FailedCall(TypedDict):
     """Equal failures at one place."""
@@ -34,19 +36,22 @@ BlindSpots = TypedDict(
         "largest-inputs": list[LargestInput],
         "too-few-repeats": int | None,  # the most that one test or program has made, if habits need more
         "no-drill": bool,
+        "faults-without-drill": list[str],
     },
 )
 
 
 def blind_spots_of(observations: Mapping[Observation, int]) -> BlindSpots:
     """Return the blind spots of a run."""
-    names = {each.name for each in observations}
+    drills = {each.detail for each in observations if each.name == DRILL}
     repeats = max((number for _, number in _maximums(observations, REPETITIONS)), default=0)
+    is_program = repeats > 0  # commands and tools cannot be drilled
     return {
         "failures": _failures(observations),
         "largest-inputs": _largest_inputs(observations),
         "too-few-repeats": repeats if 0 < repeats < max(REPEATS, SESSION_KEYS) else None,
-        "no-drill": DRILL not in names and repeats > 0,  # commands and tools cannot be drilled
+        "no-drill": is_program and not drills,
+        "faults-without-drill": [fault for fault, its in _DRILLS.items() if is_program and drills.isdisjoint(its)],
     }
 
 

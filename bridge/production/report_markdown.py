@@ -73,7 +73,7 @@ def _blind_spots(report: Report, verbose: bool) -> Iterator[str]:
             yield f"- {_code(words.describe_clue(clue))}"
             yield from [f"  - At {_code(clue['place'])}"] if clue["place"] else []
 
-    if spots := list(words.not_shown(report)):
+    if verbose and (spots := list(words.not_shown(report))):
         yield from ("", f"#### {words.BLIND_SPOTS}", "")
         yield from (f"- {printable(spot.phrase)}. {spot.advice}." for spot in spots)
 
@@ -83,6 +83,8 @@ def _closing_sentences(report: Report, verbose: bool) -> Iterator[str]:
         yield printable(coverage)
     if cluster := words.cluster_sentences(report):
         yield cluster
+    if not verbose and (not_shown := words.not_shown_sentence(report)):
+        yield printable(not_shown)
     if deprecated := words.deprecated(report, verbose=verbose):
         yield f"{words.DEPRECATED}: {', '.join(each['row'] for each in deprecated)}."
 

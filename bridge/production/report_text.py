@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from bridge.engine.findings.rules.rule import Evidence
-from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_SET_UP
+from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS
 from bridge.production import report_words as words
-from bridge.production.judge import SETTLED_SECTIONS, Finding
+from bridge.production.judge import HANDLED, SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
 from bridge.production.report_words import MAX_FAILURES, MAX_SHOWN, OF_COMMAND, VERDICTS, Spelling
 from bridge.production.sizing import SOURCE
@@ -127,8 +127,8 @@ class _Text:
 
         if deprecated := words.deprecated(report, verbose=False):
             yield f"  {words.DEPRECATED}: {'; '.join(each['what'] for each in deprecated)}."
-        if phrases := [each.phrase for each in words.not_shown(report)]:
-            yield f"  {words.BLIND_SPOTS}: {', '.join(phrases)}."
+        if not_shown := words.not_shown_sentence(report):
+            yield f"  {not_shown}"
 
     def _blocks(self) -> Iterator[Iterator[str]]:
         """Yield the lines of each heading; none if nothing stands under it."""
@@ -147,15 +147,15 @@ class _Text:
             return "`hsmbridge report --table` prints all that hsmbridge can find."
 
         more = "details"
-        if set_up := [each["row"] for each in self.report["notes"] if each["row"] in ABOUT_THE_SET_UP]:
-            more += f", and for more notes, such as {', '.join(set_up)}"
+        if notes := words.other_notes(self.report):
+            more += f", and for more notes, such as {', '.join(notes)}"
         elif words.shown_clues(self.report, verbose=True) != words.shown_clues(self.report, verbose=False):
             more += ", and for what else the HSM saw"
         return f"Use {self.spelling.verbose} for {more}."
 
     def _group(self, group: words.Group) -> Iterator[str]:
         needs = [each for each in group.findings if each["section"] == "needs"]
-        only_named = [] if self.verbose or len(needs) <= MAX_SHOWN + 1 else needs[MAX_SHOWN:]
+        only_named = [] if self.verbose or len(needs) <= MAX_SHOWN else needs[MAX_SHOWN - 1 :]
 
         yield group.heading
         for finding in group.findings:
@@ -169,6 +169,8 @@ class _Text:
         if name in self.explained and finding["verdict"] != "passes":
             yield f"  {name}: the failed test has the remedy."
             yield from self._places(finding)
+        elif finding["section"] == HANDLED and not self.verbose:
+            yield from self._note(finding)
         elif finding["section"] in SETTLED_SECTIONS:
             yield from _wrap(f"{name}: {words.brief(finding)}", "  ")
             yield from self._places(finding)

@@ -128,9 +128,23 @@ def _applies(finding: Finding, report: Report) -> bool:
     if finding["refusals"]:
         return True
     if finding["row"] in ABOUT_PRIVATE_KEYS:
-        kinds = {each["key"] for each in report["operations"] if each["operation"] in _USES}
-        return not kinds or not kinds <= _SECRET_KEYS
+        return not _has_only_secret_keys(report)
     return finding["row"] not in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
+
+
+def _has_only_secret_keys(report: Report) -> bool:
+    """Return whether a run has used only secret keys, or without any use, has made only those."""
+    used = {each["key"] for each in report["operations"] if each["operation"] in _USES}
+    kinds = used or {each["key"] for each in report["operations"] if each["operation"] in ("generate", "import")}
+    return bool(kinds) and kinds <= _SECRET_KEYS
+
+
+def other_notes(report: Report) -> list[str]:
+    """Return words for the notes that only the verbose report has, but for those about the machine."""
+    hidden = [each["row"] for each in report["notes"] if not _applies(each, report)]
+    # The program may have missed a private key after its work with secret ones.
+    about_keys = [] if ABOUT_PRIVATE_KEYS.isdisjoint(hidden) else ["one on keys that SunPKCS11 hides"]
+    return [*about_keys, *(name for name in hidden if name in ABOUT_THE_SET_UP)]
 
 
 def groups(report: Report, *, verbose: bool) -> list[Group]:
@@ -155,10 +169,10 @@ def heading_of(finding: Finding) -> str:
 
 
 def needs_explaining(finding: Finding, report: Report) -> bool:
-    """Return whether a short report explains a finding: it decides the verdict, or may tell why a program failed."""
+    """Return whether a short report explains a finding: it decides the verdict, or may tell why no key worked."""
     if finding["section"] in SETTLED_SECTIONS:
         return False
-    return finding["verdict"] != "passes" or (report["verdict"] != "passes" and _may_explain(finding))
+    return finding["verdict"] != "passes" or (report["verdict"] == "empty" and _may_explain(finding))
 
 
 def brief(finding: Finding) -> str:
@@ -256,6 +270,12 @@ def _where(failure: FailedCall) -> str:
     return f"called by {program_words(program)}{separator}{test}"
 
 
+def not_shown_sentence(report: Report) -> str:
+    """Say in one sentence what a pass says nothing about; empty if there is nothing."""
+    phrases = [each.phrase for each in not_shown(report)]
+    return f"{BLIND_SPOTS}: {', '.join(phrases)}." if phrases else ""
+
+
 def not_shown(report: Report) -> Iterator[BlindSpot]:
     """Yield what a pass says nothing about."""
     if report["verdict"] != "passes":
@@ -271,8 +291,8 @@ def not_shown(report: Report) -> Iterator[BlindSpot]:
             f"The most was {repeats}. Call your code {LOOP} times in one test or program, to find habits that harm "
             "production",
         )
-    if spots["no-drill"]:
-        yield BlindSpot("restarts, lost or busy HSMs", "Run a drill in a test of JUnit or pytest")
+    if faults := spots["faults-without-drill"]:
+        yield BlindSpot(", ".join(faults), "Run a drill in a test of JUnit or pytest")
 
 
 def _times(count: int) -> str:

@@ -55,7 +55,7 @@ def test_a_clean_run_with_every_blind_spot_has_a_short_report(home, session):
     assert len(text) == 5
     assert text[-2] == (
         "  This run has not shown: larger inputs (AES-GCM got 1,234 of at most 16,000 bytes, HMAC got 7 of at most "
-        "16,288 bytes), many repeats, restarts, lost or busy HSMs."
+        "16,288 bytes), many repeats, restarts, lost HSMs, busy HSMs."
     )
     assert "Call your code 100 times" in "\n".join(lines(report_of(collect(home)), verbose=True))
 
@@ -88,7 +88,8 @@ def test_only_blind_spots_that_apply_are_listed(home, session):
     _, private = new_pair(session)
     for _ in range(50):
         session.sign(private, M.ECDSA, bytes(32))
-    report = report_of(collect(home) + Counter([Observation(DRILL, "restart")]))
+    drills = Counter(Observation(DRILL, name) for name in ("restart", "lose-hsm", "throttle"))
+    report = report_of(collect(home) + drills)
     assert "not shown" not in "\n".join([*lines(report), *markdown_lines(report)])
     assert {each["operation"] for each in report["operations"]} == {"sign", "generate", "login"}
 

@@ -7,7 +7,16 @@ import pytest
 
 from bridge.engine.findings.clues import CLUE
 from bridge.engine.findings.ivs import HAS_NO_IV
-from bridge.engine.findings.observations import AVAILABILITY_CHECK, FAILED, INPUT, REPETITIONS, TESTED, Observation
+from bridge.engine.findings.observations import (
+    AVAILABILITY_CHECK,
+    DRILL,
+    FAILED,
+    INPUT,
+    REPETITIONS,
+    TESTED,
+    Observation,
+    Outcome,
+)
 from bridge.engine.findings.rules.jce import REPLACEABLE
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FINDINGS
@@ -61,7 +70,7 @@ def test_a_pass_with_three_notes_has_at_most_fourteen_lines():
 
         printed = list(lines(passed))
         assert passed["verdict"] == "passes"
-        assert len(printed) <= 14, printed
+        assert len(printed) <= 13, printed  # the report of a file has one more
         assert all(each.name in "\n".join(printed) for each in needs)
 
 
@@ -86,8 +95,25 @@ def test_a_note_counts_its_other_places_unless_calls_have_failed_there():
     assert "(A.java:1)\n    at A.b(A.java:2)\n    at A.b(A.java:3)\n" in at_three_places("missing-service")
 
 
-def test_a_note_that_may_explain_a_failure_has_its_remedy_unless_the_run_passes():
+def test_a_note_that_may_explain_a_failure_has_its_remedy_if_no_key_has_worked():
     assert "Remedy: " in text(Observation("null-encoding", "", PLACE))
+
+
+def test_a_handled_refusal_takes_one_line():
+    outcomes = (Outcome.REFUSED, Outcome.FELL_BACK)
+    refusals = [Observation("too-much-data", "", f"A.b(A.java:{line})", each) for line in (1, 2) for each in outcomes]
+    line = "  too-much-data: refused 2 times, and then done in another way, at A.b(A.java:1) and 1 more place"
+    assert line in text(ENCRYPTED, *refusals).splitlines()
+
+
+def test_a_pass_in_markdown_is_short_too():
+    notes = [Observation(name, "", PLACE) for name in ("provider-by-key-ec", "null-encoding", "label-in-use")]
+    assert len(list(markdown_lines(report(*ORDINARY, *notes)))) <= 14
+
+
+def test_a_drill_covers_only_its_own_fault():
+    assert "many repeats, restarts, lost HSMs, busy HSMs." in text(*ORDINARY, Observation(DRILL, "refuse-login"))
+    assert "many repeats, restarts, busy HSMs." in text(*ORDINARY, Observation(DRILL, "replace-hsm"))
 
 
 @pytest.mark.parametrize("name", ["certificate-storage-off", "key-without-certificate"])
@@ -95,6 +121,8 @@ def test_a_program_with_only_secret_keys_gets_no_advice_on_certificates(name):
     note = Observation(name)
     set_up = Observation("generate", "RSA 2048")
     assert "certificate" not in text(note, set_up, ENCRYPTED, Observation("sign", "generic secret"))
+    assert "certificate" not in text(note, Observation("generate", "AES"))
+    assert text(note, ENCRYPTED).endswith("for more notes, such as one on keys that SunPKCS11 hides.")
 
     assert name in text(note, ENCRYPTED, verbose=True)
     assert name in text(note, ENCRYPTED, SIGNED)
