@@ -124,8 +124,8 @@ def doubt(report: Report) -> str:
 
 
 def _applies(finding: Finding, report: Report) -> bool:
-    """Return whether a finding concerns what the program has done, and not only the machine or the set-up."""
-    if finding["refusals"]:
+    """Return whether a finding decides the verdict, or concerns the program and not only its machine or set-up."""
+    if finding["verdict"] != "passes":
         return True
     if finding["row"] in ABOUT_PRIVATE_KEYS:
         return not _has_only_secret_keys(report)
