@@ -205,5 +205,6 @@ def test_a_refusal_names_pkcs11_tool_and_has_the_remedy_for_pkcs11(module, tmp_p
 
     (finding,) = report_of(read_uses(module.daemon.home))["refused"]
     assert finding["places"] == ["a PKCS#11 call in pkcs11-tool"]
-    assert "`CKA_SIGN`" in finding["remedy"]
+    assert finding["details"] == ["its attribute SIGN is false"]
+    assert "`CKA_…`" in finding["remedy"]
     assert "SunPKCS11" not in finding["remedy"]

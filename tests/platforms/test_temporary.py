@@ -154,7 +154,7 @@ def test_a_twin_goes_back_to_a_checkpoint_and_is_removed_while_a_client_is_conne
 
             assert client.ask(name, "save") == {}
             session.generate_key(MechanismType.AES_KEY_GEN, TOKEN_KEY)
-            assert client.ask(name, "restore") == {}
+            assert client.ask(name, "restore").keys() == {"removed"}
             assert session.find({}) == keys
 
             assert client.ask(name) == {}

@@ -91,7 +91,7 @@ def test_refusal_by_all_providers_has_our_reason(account, algorithm):
 
 
 def test_refusal_of_an_algorithm_that_the_hsm_lacks_points_to_the_algorithm(jvm, pairs):
-    with refused(INVALID_KEY, "lacks the algorithm", "-sigalg"):
+    with refused(INVALID_KEY, "lacks the algorithm", "choose another algorithm"):
         sign("SHA3-256withRSA", pairs["RSA"].getPrivate())
 
 

@@ -139,7 +139,7 @@ def test_drills_and_faults_reach_the_program(machine, classes):
         "2/3 false true 0 [InternalException] While the HSMs were throttled",
         "The program never met the drill refuse-login: it did not log in.",
         "3/3 true true 0 [] After a restart",
-        "0/5 false false 5 [FailedLoginException] While logins were refused, 0 of 5 calls succeeded and 5 logins",
+        "0/5 false false 5 [FailedLoginException] While logins were refused, the program tried 5 logins in 5 calls",
         'java.lang.NumberFormatException: For input string: "zwölf',
         "the test's own",
         "InternalException: Unexpected error with the Provider: The HSM could not queue",
