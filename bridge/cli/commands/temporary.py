@@ -56,7 +56,8 @@ def temporary(aws: bool, **values: Any) -> None:
                       while the answer is {"call": true}, call the program,
                       and send "returned", "threw MESSAGE" or "stop"
       NAME reset      make it as it was when it was new
-      NAME save       add a checkpoint; `NAME restore` returns to the last
+      NAME save       add a checkpoint; `NAME restore` returns to the last,
+                      and gives the handles of the keys that it has "removed"
       NAME accept FINDING=REASON...
                       replace the accepted findings
       NAME expect FINDING=REASON...
