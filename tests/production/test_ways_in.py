@@ -8,7 +8,7 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, SessionRules
 from bridge.engine.findings.observations import Observation, Outcome
-from bridge.engine.findings.rules.table import FINDINGS, WITH_SEVERAL_WAYS
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, FINDINGS
 from bridge.engine.findings.rules.ways import Way, pkcs11_place, way_of
 from bridge.pkcs11.keys import _FUNCTIONS
 from bridge.production.collection import collect
@@ -74,6 +74,17 @@ def test_a_refused_command_is_the_place_and_its_remedies_work(home):
     cli.ok(WRAP)
 
 
+def test_each_finding_but_those_about_the_machine_gets_the_place_of_its_session(home):
+    place = pkcs11_place("nginx")
+    with closing(Cluster(home)) as cluster:
+        session = log_in(cluster, "alice", SessionRules(place=place))
+        session.record_finding("final-without-update")
+        session.record_finding("other-system")
+
+    assert finding(home, "final-without-update")["places"] == [place]
+    assert finding(home, "other-system")["places"] == []
+
+
 def test_a_command_tells_a_daemon_its_place(pristine_home):
     with running(pristine_home) as daemon:
         Cli(daemon.home, ALICE).refused(f"{AES} data --attributes local=true --endpoint unix:{daemon.socket}")
@@ -120,7 +131,7 @@ def test_no_common_refusal_speaks_of_another_way(place, foreign):
 
     for name in (*common, "not-permitted", "full-hsm", "fips-pkcs1-encryption", "key-lost-its-copy"):
         found = at(name, place)
-        assert name in WITH_SEVERAL_WAYS
+        assert name not in ABOUT_THE_MACHINE
         assert not re.search(foreign, f"{found['remedy']} {found['source']}"), name
 
 

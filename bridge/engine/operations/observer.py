@@ -20,7 +20,7 @@ from bridge.engine.findings.observations import (
     label_digest,
 )
 from bridge.engine.findings.rules.refusals import finding_of
-from bridge.engine.findings.rules.table import WITH_SEVERAL_WAYS, detail_of
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, detail_of
 from bridge.engine.findings.strict_mode import observation_of, outcome_of, short_place, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
@@ -56,8 +56,8 @@ class Observer:
         return self.session.before_login
 
     def place_of(self, name: str, place: str = "") -> str:
-        """Return the place of a finding: the one that the client has given, or else that of its session."""
-        if place or name not in WITH_SEVERAL_WAYS:
+        """Return the place that the client has given, or else its session's; none for a finding about the machine."""
+        if place or name in ABOUT_THE_MACHINE:
             return place
         return short_place(self.rules.place)
 

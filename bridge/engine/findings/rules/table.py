@@ -49,12 +49,6 @@ ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", 
 ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-keys", "test-login", "clock"})
 """The rules that describe how a test was prepared. The report's text only names them, unless it is asked for more."""
 
-WITH_SEVERAL_WAYS = (
-    frozenset(rule.name for rule in FINDINGS.values() if rule.by_way or rule in RULES_BY_INTERFACE["every client"])
-    - ABOUT_THE_MACHINE
-)
-"""The rules that need a place to tell the way in. If the client gives none, its session's own is recorded."""
-
 ABOUT_PRIVATE_KEYS = frozenset({"certificate-storage-off", "key-without-certificate"})
 """The notes that come from listing a keystore, and mean nothing to a program that works only with secret keys."""
 
