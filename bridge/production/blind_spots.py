@@ -45,7 +45,7 @@ def blind_spots_of(observations: Mapping[Observation, int]) -> BlindSpots:
     """Return the blind spots of a run."""
     drills = {each.detail for each in observations if each.name == DRILL}
     repeats = max((number for _, number in _maximums(observations, REPETITIONS)), default=0)
-    is_program = repeats > 0  # commands and tools cannot be drilled
+    is_program = repeats > 0  # a command or a tool has no code of the team that could recover
     return {
         "failures": _failures(observations),
         "largest-inputs": _largest_inputs(observations),

@@ -45,16 +45,23 @@ def _finding(finding: Finding, *, is_explained: bool) -> Iterator[str]:
 
     if finding["section"] in SETTLED_SECTIONS:
         yield f"- {name}: {_code(words.brief(finding))}"
-        yield from [f"  - At {places}"] if places else []
+        yield from _places(places)
     elif is_explained:
         yield f"- {name}: The program {finding['use']}{details}. {words.aws_sentence(finding)}"
-        yield from [f"  - At {places}"] if places else []
+        yield from _places(places)
         yield f"  - {finding['remedy']}."
-        yield from [f"  - {words.how_to_expect(finding)}"] if finding["refusals"] else []
-        yield from [f"  - [{words.how_we_know(finding)}]({finding['source']})."] if finding["source"] else []
+        if finding["refusals"]:
+            yield f"  - {words.how_to_expect(finding)}"
+        if finding["source"]:
+            yield f"  - [{words.how_we_know(finding)}]({finding['source']})."
     else:
         at = f", at {places}" if places else ""
         yield f"- {name}: {FINDINGS[finding['row']].brief}{details}{at}."
+
+
+def _places(listed: str) -> Iterator[str]:
+    if listed:
+        yield f"  - At {listed}"
 
 
 def _blind_spots(report: Report, verbose: bool) -> Iterator[str]:

@@ -18,8 +18,6 @@ from bridge.quoting import printable
 
 VERBOSE = "HSMBRIDGE_REPORT_VERBOSE"
 
-_NOTHING_HAS_RUN = "  Either no program has run, or it has ended before it used a key of this HSM."
-
 _MAX_KINDS = 4
 
 _SPEEDS = {
@@ -99,7 +97,8 @@ class _Text:
         if verdict == "passes":
             yield from self._summary()
         elif not blocks:
-            yield from [_NOTHING_HAS_RUN] if verdict == "empty" else []
+            if verdict == "empty":
+                yield "  Either no program has run, or it has ended before it used a key of this HSM."
             return
         elif verdict != "empty" and (summary := list(self._summary())):
             # It comes last, so that nobody takes what production needs for the cause of the verdict.

@@ -228,16 +228,17 @@ def shown_clues(report: Report, *, verbose: bool) -> list[Clue]:
 
 def _message_in(clue: Clue, failure: FailedCall) -> str:
     """Return what a clue says about a failed call; empty if it is about something else."""
-    if not is_of_pkcs11(failure["call"]):
-        prefix = f"{failure['call']}: {failure['error']}: "
-        is_about_it = clue["place"] == failure["place"] and clue["text"].startswith(prefix)
-        return clue["text"].removeprefix(prefix) if is_about_it else ""
-
-    # The module reports the call, and the engine its message, so only the return code joins them.
     if clue["kind"] == ClueKind.PIN_WITHOUT_USER and failure["error"] == "CKR_PIN_INCORRECT":
         return describe_clue(clue)
-    error, _, message = clue["text"].partition(": ")
-    return message if error == failure["error"] else ""
+
+    if is_of_pkcs11(failure["call"]):
+        # The module reports the call, and the engine its message, so only the return code joins them.
+        prefix = f"{failure['error']}: "
+    elif clue["place"] == failure["place"]:
+        prefix = f"{failure['call']}: {failure['error']}: "
+    else:
+        return ""
+    return clue["text"].removeprefix(prefix) if clue["text"].startswith(prefix) else ""
 
 
 def messages_of(failure: FailedCall, report: Report) -> list[str]:
@@ -318,7 +319,7 @@ def _tested(report: Report) -> str:
     return f"Tested on {kinds}."
 
 
-def needed_cluster(report: Report) -> str:
+def _needed_cluster(report: Report) -> str:
     """Describe the cluster that the run needs; empty if any will do."""
     needs = []
     if report["mode"] != "any":
@@ -335,7 +336,7 @@ def needed_cluster(report: Report) -> str:
 def cluster_sentences(report: Report) -> str:
     """Say which cluster the run needs, and what its rate takes; empty if there is nothing to say."""
     sentences = []
-    if cluster := needed_cluster(report):
+    if cluster := _needed_cluster(report):
         sentences.append(f"Production needs {cluster}.")
     if report["rate"] is not None:
         sentences.append(_rate_sentence(report))

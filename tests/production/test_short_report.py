@@ -23,6 +23,7 @@ from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MAC
 from bridge.production.report import report_of
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_text import failure_lines, lines
+from bridge.testing.fault_drills import DRILLS
 from bridge.testing.run_report import of_test
 
 PLACE = "com.acme.Orders.seal(Orders.java:7)"
@@ -111,9 +112,16 @@ def test_a_pass_in_markdown_is_short_too():
     assert len(list(markdown_lines(report(*ORDINARY, *notes)))) <= 14
 
 
-def test_a_drill_covers_only_its_own_fault():
-    assert "many repeats, restarts, lost HSMs, busy HSMs." in text(*ORDINARY, Observation(DRILL, "refuse-login"))
-    assert "many repeats, restarts, busy HSMs." in text(*ORDINARY, Observation(DRILL, "replace-hsm"))
+@pytest.mark.parametrize("drill", DRILLS)
+def test_a_drill_covers_only_its_own_fault(drill):
+    left = {
+        "lose-hsm": "restarts, busy HSMs",
+        "replace-hsm": "restarts, busy HSMs",
+        "throttle": "restarts, lost HSMs",
+        "refuse-login": "restarts, lost HSMs, busy HSMs",
+        "restart": "lost HSMs, busy HSMs",
+    }
+    assert f"many repeats, {left[drill]}." in text(*ORDINARY, Observation(DRILL, drill))
 
 
 @pytest.mark.parametrize("name", ["certificate-storage-off", "key-without-certificate"])
