@@ -36,7 +36,7 @@ def module(
 def test_c_program_works(module, tmp_path, topic):
     subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
     assert module.run(*module.arguments(tmp_path / topic)) == ""
-    assert Observation("older-client", "hsmbridge-pkcs11") in read_uses(module.daemon.home)
+    assert Observation("older-client", "hsmbridge-pkcs11", "a PKCS#11 call") in read_uses(module.daemon.home)
 
 
 def test_token_info_equals_the_current_modules(module, tmp_path, monkeypatch):
