@@ -27,6 +27,7 @@ from bridge.ca.certificates import (
     root_builder,
 )
 from bridge.engine.keys.material import PrivateKey
+from bridge.system import real_time
 
 # A test dials a server whose CA's name begins with "hsmbridge", so this one's must not.
 _TITLE = "Test CA of hsmbridge"
@@ -86,7 +87,7 @@ class KeyAuthority:
 
     def __init__(self, requests: Sequence[CertificateOptions], *, is_rsa: bool) -> None:
         """Create a CA whose dates and path length allow all the ``requests``."""
-        now = datetime.now(UTC)
+        now = real_time.now()
         spans = [Validity.of(now, CA_LIFE), *(_validity(each, Validity.of(now, LEAF_LIFE)) for each in requests)]
         self._validity = Validity(min(each.start for each in spans), max(each.end for each in spans))
 
@@ -104,7 +105,7 @@ class KeyAuthority:
         """
         short_label = label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore")
         subject = options.subject or common_name(short_label)
-        usual = self._validity if options.is_ca else Validity.of(datetime.now(UTC), LEAF_LIFE)
+        usual = self._validity if options.is_ca else Validity.of(real_time.now(), LEAF_LIFE)
         purposes = options.purposes or _DEFAULT_PURPOSES
 
         public = cast(CertificatePublicKeyTypes, key.public_key())

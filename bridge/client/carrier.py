@@ -6,12 +6,12 @@ import errno
 import os
 import select
 import socket
-import time
 from contextlib import suppress
 
 from bridge.client.route import Route
 from bridge.contract.protocol_frames import LENGTH_BYTES, MalformedFrame, decode_request, encode_refusal
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.system import real_time
 
 _CHUNK_BYTES = 64 * 1024  # more than a TLS record, so that nothing stays in OpenSSL's buffer unseen by poll
 _SPIN_SECONDS = 0.0003  # about as long as a quick request takes
@@ -24,14 +24,14 @@ class Carrier:
 
     def __init__(self) -> None:
         self._open: set[socket.socket] = set()
-        self._idle_since = time.monotonic()
+        self._idle_since = real_time.monotonic()
         self._last: select.poll | None = None
         self._alone_from = 0.0
         self._sleeps = 0
 
     def idle_seconds(self) -> float:
         """Return for how long no connection has been open. One that no server has answered does not count."""
-        return 0.0 if self._open else time.monotonic() - self._idle_since
+        return 0.0 if self._open else real_time.monotonic() - self._idle_since
 
     def carry(self, library: socket.socket, route: Route | None) -> None:
         """Carry a connection until one side ends it. If no server answers, refuse its ``hello`` with the reason.
@@ -58,7 +58,7 @@ class Carrier:
             self._copy(library, server)
         finally:
             server.close()
-            self._idle_since = time.monotonic()
+            self._idle_since = real_time.monotonic()
             self._open.remove(server)
 
     def _copy(self, library: socket.socket, server: socket.socket) -> None:
@@ -83,7 +83,7 @@ class Carrier:
         sleeps. It does so only while no other connection is busy, whose thread would have to wait for it. If
         nothing comes, the requests are slow or the processors busy, and it sleeps at once for the next messages.
         """
-        now = time.perf_counter()
+        now = real_time.perf_counter()
         if self._last is not connection:
             self._last = connection
             self._alone_from = now + _ALONE_SECONDS
@@ -91,7 +91,7 @@ class Carrier:
         self._sleeps -= 1
         if self._sleeps < 0 and now > self._alone_from:
             end = now + _SPIN_SECONDS
-            while time.perf_counter() < end:
+            while real_time.perf_counter() < end:
                 if ready := connection.poll(0):
                     return ready
                 os.sched_yield()

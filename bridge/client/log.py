@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 import sys
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 
 from bridge.client.tree import Component
 from bridge.quoting import printable
+from bridge.system import real_time
 from bridge.system.files import OWNER_ONLY
 
 _SUFFIXES = {"never": "", "hourly": ".%Y-%m-%d-%H", "daily": ".%Y-%m-%d", "weekly": ".%Y-%m-%d"}
@@ -25,7 +26,7 @@ class Log:
 
     def refusal(self, call: str, reason: str) -> None:
         """Log a refused call; to standard error if the file cannot be written, as AWS's client does."""
-        now = datetime.now(UTC)
+        now = real_time.now()
         time = now.isoformat(timespec="milliseconds").replace("+00:00", "Z")
         line = f"{time} ERROR [{os.getpid()}] {call}: {printable(reason)}\n"
 

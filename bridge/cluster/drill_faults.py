@@ -6,7 +6,6 @@ The HSMs only have the mark :data:`MARK`. What fails is in a file of the home, a
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, field, replace
@@ -23,6 +22,7 @@ from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.state.membership import NO_FAULTS, Faults, Power
 from bridge.engine.state.session import KeyEnd, SessionState
 from bridge.store.disk.errors import translate_errors
+from bridge.system import real_time
 from bridge.system.files import OWNER_ONLY
 
 MARK = Faults(order=1, fail="drill")
@@ -114,7 +114,7 @@ class Plan:
 
         # Each account has its own pause, which begins with its first refusal.
         last = max(self.last_refusals.values()) if user is None else self.last_refusals.get(user)
-        return last is None or time.monotonic() - last < self.pause
+        return last is None or real_time.monotonic() - last < self.pause
 
     def check_login(self, user: str) -> None:
         """Count a login that comes without a pause.
@@ -125,7 +125,7 @@ class Plan:
         if not self.is_refusing(user):
             return
 
-        now = time.monotonic()
+        now = real_time.monotonic()
         pause = now - self.last_refusals.get(user, now)
         self.last_refusals[user] = now
         self.refused_logins[user] = self.refused_logins.get(user, 0) + 1

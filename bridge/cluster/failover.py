@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import logging
-import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, TypeVar
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.system import real_time
 
 _log = logging.getLogger(__name__)
 
@@ -103,7 +103,7 @@ def with_retries(operation: Callable[..., Any]) -> Callable[..., Any]:
             except HsmError as error:
                 if error.code is not ReturnCode.DEVICE_BUSY:
                     raise
-            time.sleep(pause)
+            real_time.sleep(pause)
         return operation(*arguments, **keywords)
 
     return call

@@ -5,7 +5,6 @@ from __future__ import annotations
 import logging
 import math
 import threading
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
@@ -29,6 +28,7 @@ from bridge.store.disk.sqlite import DATABASE
 from bridge.store.home.hsms import hsm_folders
 from bridge.store.home.opening import open_hsm, read_master_key
 from bridge.store.home.stored_counts import StoredCounts
+from bridge.system import real_time
 from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
@@ -49,7 +49,7 @@ class HsmGroup(Locking):
         self,
         home: Path,
         passphrase: Passphrase = passphrase_from_environment,
-        clock: Callable[[], float] = time.time,
+        clock: Callable[[], float] = real_time.time,
         profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
         """Open a home; see :func:`bridge.store.open_home` for the arguments and errors."""
@@ -154,8 +154,8 @@ class HsmGroup(Locking):
 
     def finish_copies(self, hsms: Sequence[Hsm]) -> None:
         """Finish the copies that a killed program left half done, and give HSMs the keys that they missed."""
-        if time.monotonic() - self._last_scan > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
-            self._last_scan = time.monotonic()
+        if real_time.monotonic() - self._last_scan > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
+            self._last_scan = real_time.monotonic()
             self.invalidate()
 
         if have_same_keys(hsms):

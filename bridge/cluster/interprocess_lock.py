@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import threading
-import time
 from contextlib import ExitStack
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.store.disk.errors import translate_errors
+from bridge.system import real_time
 from bridge.system.locks import PathLock
 from bridge.typing_override import override
 
@@ -42,7 +42,7 @@ class InterProcessLock(Locking):
         self._acquire(_TIMEOUT_SECONDS)
 
     def _acquire(self, seconds: float) -> None:
-        end = time.monotonic() + seconds
+        end = real_time.monotonic() + seconds
         if not self._thread.acquire(timeout=seconds):
             raise self._timeout_error()
 
@@ -51,9 +51,9 @@ class InterProcessLock(Locking):
                 with translate_errors(self._path):
                     self._file = self._kind(self._path)
                 while not self._file.try_lock():
-                    if time.monotonic() > end:
+                    if real_time.monotonic() > end:
                         raise self._timeout_error()
-                    time.sleep(_PAUSE_SECONDS)
+                    real_time.sleep(_PAUSE_SECONDS)
             self._depth += 1
         except BaseException:
             if not self._depth:

@@ -14,16 +14,15 @@ import secrets
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from datetime import date
 from pathlib import Path
 
 from bridge.jvm.host import jar_path, jpype_jar, release_options
 from bridge.jvm.jdk import library, native_encoding, program, readable_locale, release
 from bridge.locate.cache import private_cache
 from bridge.runtime import own_command
+from bridge.system import real_time
 from bridge.system.files import make_private_folder, replace, sync_path
 from bridge.system.processes import start_detached
 
@@ -75,7 +74,7 @@ class ClassArchive:
 
     def _start_dump(self) -> None:
         # Only one of several runs creates this file. If its dump fails or is killed, the next day has another.
-        (self._folder / f"{date.today()}.tried").touch(exist_ok=False)
+        (self._folder / f"{real_time.now().date()}.tried").touch(exist_ok=False)
 
         variables = {name: value for name, value in os.environ.items() if name.startswith(_DUMP_VARIABLES)}
         start_detached([*own_command(__name__), str(self._jdk), str(self._folder)], variables, b"").close()
@@ -166,7 +165,7 @@ def _remove_unused(archives: Path) -> None:
     for folder in archives.iterdir():
         is_ours = re.fullmatch(r"(keytool|jarsigner)-[0-9a-f]{16}", folder.name)
         with suppress(OSError):  # another process removes it, or has it open on Windows
-            if is_ours and folder.stat().st_mtime < time.time() - _KEEP_SECONDS:
+            if is_ours and folder.stat().st_mtime < real_time.time() - _KEEP_SECONDS:
                 shutil.rmtree(folder)
 
 

@@ -11,7 +11,6 @@ import signal
 import socket
 import sys
 import threading
-import time
 import traceback
 from collections.abc import Iterator
 from types import FrameType
@@ -21,6 +20,7 @@ import jpype
 import jpype.config  # JPype would import it at the end, when there may be too many open files for that
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.system import real_time
 from bridge.system.forks import block_signals_in_forks, on_fork
 from bridge.system.processes import signal_main_thread
 from bridge.system.streams import is_terminal
@@ -214,9 +214,9 @@ class _Signals:
     def _watch(self) -> None:
         while True:
             self._selector.select()
-            end = time.monotonic() + _GRACE_SECONDS
+            end = real_time.monotonic() + _GRACE_SECONDS
             while number := self._pending_signal():
-                late = time.monotonic() > end and self._handlers[number] in _DEFAULTS
+                late = real_time.monotonic() > end and self._handlers[number] in _DEFAULTS
                 with self._watcher_in_java:
                     if not self._is_jvm_exiting and jpype.isJVMStarted():
                         self._interrupt_java(128 + number, late=late)
@@ -226,7 +226,7 @@ class _Signals:
                 if self._handlers[number] == signal.SIG_DFL and not _is_python_exiting():
                     # Python sleeps on if a signal came just before it began to wait, or came to another thread.
                     signal_main_thread(number)
-                time.sleep(0.02)
+                real_time.sleep(0.02)
 
     def _interrupt_java(self, code: int, *, late: bool) -> None:
         """Interrupt the main thread in Java, or end the process without it."""

@@ -6,7 +6,6 @@ import gc
 import os
 import re
 import sys
-import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -26,6 +25,7 @@ from bridge.jvm.tool_call import asks_for_help, read_call
 from bridge.jvm.tool_run import Defaults, ToolRun, warn
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
+from bridge.system import real_time
 from bridge.system.processes import become
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
@@ -183,7 +183,7 @@ def _take_over(command: Command) -> None:
         jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpype_shutdown_hook())
     except (jpype.JException, jpype.JVMNotRunning):
         # After a signal, the JVM is ending the process already.
-        time.sleep(5)
+        real_time.sleep(5)
         raise
     show(command)
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
@@ -23,6 +22,7 @@ from bridge.pkcs11.constants import Cka
 from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
+from bridge.system import real_time
 
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
 _PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}
@@ -94,7 +94,7 @@ class ObjectCalls(KeyCalls):
         """
         rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
         load = self._home / f"rate-certificates-{use}"
-        if try_add_load(load, time.time(), rate):
+        if try_add_load(load, real_time.time(), rate):
             return
 
         try:
@@ -103,8 +103,8 @@ class ObjectCalls(KeyCalls):
             if not self._retries:
                 raise
             for pause in _CERTIFICATE_PAUSES:
-                time.sleep(pause)
-                if try_add_load(load, time.time(), rate):
+                real_time.sleep(pause)
+                if try_add_load(load, real_time.time(), rate):
                     return
             raise
 

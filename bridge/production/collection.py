@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
@@ -15,6 +14,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, clusters_in
 from bridge.store.home.retired_uses import retired_folders
 from bridge.store.home.stored_counts import add_uses, can_record, read_uses, take_uses, uses_by_suffix
+from bridge.system import real_time
 
 _LOOKS = 100
 _PAUSE_SECONDS = 0.002
@@ -53,7 +53,7 @@ def _stored(folder: Path, run: str, *, take: bool) -> Counter[Observation]:
     unread = _unread_ivs(stored)
     for _ in range(_LOOKS):
         if unread:
-            time.sleep(_PAUSE_SECONDS)
+            real_time.sleep(_PAUSE_SECONDS)
             unread &= _unread_ivs(read_uses(folder, run))
 
     if take:

@@ -20,6 +20,7 @@ from bridge.engine.notations import FIELDS
 from bridge.properties.lines import Mistake
 from bridge.quoting import one_of
 from bridge.spellings import member_of
+from bridge.system import real_time
 from bridge.text import FALSE_WORDS, TRUE_WORDS, hex_bytes
 
 if TYPE_CHECKING:
@@ -140,7 +141,7 @@ def _moment(time_of_day: time, value: str) -> datetime:
 
 def _parse_moment(value: str, time_of_day: time) -> datetime:
     if days := re.fullmatch(r"([+-][0-9]+)d", value):
-        return datetime.now(UTC) + timedelta(days=int(days[1]))
+        return real_time.now() + timedelta(days=int(days[1]))
     with suppress(ValueError):
         return datetime.combine(date.fromisoformat(value), time_of_day)
     return datetime.fromisoformat(value)

@@ -6,7 +6,6 @@ import logging
 import selectors
 import socket
 import ssl
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,7 +25,7 @@ from bridge.server.metrics import Counters, Scalar, SessionTotals, write_totals
 from bridge.server.peer_identity import peer_name
 from bridge.server.threads import NO_THREADS, Threads
 from bridge.server.timeouts import Timeouts
-from bridge.system import sockets
+from bridge.system import real_time, sockets
 from bridge.system.resources import open_file_limit, trim_heap
 
 _log = logging.getLogger(__name__)
@@ -88,7 +87,7 @@ class Server:
         self._selector = selectors.DefaultSelector()
         self._capacity, self._limit_text = _connection_limit()
 
-        self._idle_since = time.monotonic()
+        self._idle_since = real_time.monotonic()
         self._traffic = 0
         self._totals: Mapping[str, SessionTotals] | None = None
         # Reset the gauges that a killed serving process left.
@@ -102,14 +101,14 @@ class Server:
         """Serve until it must stop; the connections may then still be open."""
         check_at = 0.0
         while not (reason := self.keeper.reason_to_stop()):
-            if time.monotonic() >= check_at:
-                check_at = time.monotonic() + _CHECK_SECONDS
+            if real_time.monotonic() >= check_at:
+                check_at = real_time.monotonic() + _CHECK_SECONDS
                 self.keeper.on_check()
                 if reason := self._reason_if_idle():
                     break
                 self._run_checks()
 
-            for key, _ in self._selector.select(max(0.0, check_at - time.monotonic())):
+            for key, _ in self._selector.select(max(0.0, check_at - real_time.monotonic())):
                 if key.fileobj is self.keeper.orders:
                     self._obey()
                     return
@@ -220,7 +219,7 @@ class Server:
         return True
 
     def _forget(self, connection: Connection) -> None:
-        self._idle_since = time.monotonic()
+        self._idle_since = real_time.monotonic()
         self._connections.discard(connection)
         self._tls_connections.discard(connection)
         self._port_connections.discard(connection)
@@ -260,7 +259,7 @@ class Server:
 
     def _reason_if_idle(self) -> str:
         limit = self.idle_seconds
-        if limit is None or self._connections or time.monotonic() - self._idle_since < limit:
+        if limit is None or self._connections or real_time.monotonic() - self._idle_since < limit:
             return ""
         return f"no connection for {limit:g} s"
 
@@ -276,7 +275,7 @@ class Server:
             self.write_record()
 
     def _drop_overdue(self) -> None:
-        now = time.monotonic()
+        now = real_time.monotonic()
         lacks_threads = self._threads.are_exhausted()
         for connection in list(self._connections):
             if connection.deadline < now or (lacks_threads and connection.is_waiting):
@@ -306,8 +305,8 @@ class Server:
             self._selector.unregister(listener)
             listener.close()
 
-        end = time.monotonic() + _DRAIN_SECONDS
-        while self._connections and time.monotonic() < end:
+        end = real_time.monotonic() + _DRAIN_SECONDS
+        while self._connections and real_time.monotonic() < end:
             # Repeat it: a connection that is just starting TLS does not notice.
             for connection in list(self._connections):
                 connection.stop_reading()

@@ -7,7 +7,6 @@ import math
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -33,6 +32,7 @@ from bridge.server.peer_identity import door_of, identity_of_user, peer_name
 from bridge.server.threads import BLOCKED_SECONDS, Peer
 from bridge.server.timeouts import Timeouts
 from bridge.server.tls import handshake, wrap_socket
+from bridge.system import real_time
 from bridge.system.sockets import send_without_delay
 from bridge.typing_override import override
 
@@ -80,7 +80,7 @@ class Connection(Peer):
         if guard is None:
             self.identity = identity_of_user(accepted)
         self.served: RequestContext | None = None  # None before hello
-        self.deadline = time.monotonic() + timeouts.hello  # the server drops the connection after it
+        self.deadline = real_time.monotonic() + timeouts.hello  # the server drops the connection after it
         self.dropped = False
         self.is_waiting = False  # it ties up a thread that waits for the peer
 
@@ -162,7 +162,7 @@ class Connection(Peer):
         self.identity = self._wait_for_peer(partial(handshake, connection))
         self._may_be_shut_out = door_of(self.identity).is_closed_by_mutual_tls
 
-        self.deadline = time.monotonic() + self._timeouts.hello
+        self.deadline = real_time.monotonic() + self._timeouts.hello
 
     def _wait_for_peer(self, call: Callable[[], _Result]) -> _Result:
         """Make a call that may block on the socket, until the connection is dropped."""
@@ -231,12 +231,12 @@ class Connection(Peer):
 
         if received or (self.served is None and self.deadline == math.inf):
             # A frame is incomplete, or hello is missing. There is no deadline between two requests.
-            self.deadline = min(self.deadline, time.monotonic() + self._timeouts.frame)
+            self.deadline = min(self.deadline, real_time.monotonic() + self._timeouts.frame)
         return is_slow
 
     def _answer(self, frame: bytes | memoryview, quick_only: bool) -> bool:
         """Answer a request, unless it is slow and ``quick_only`` is set; return whether it is slow."""
-        began = time.perf_counter_ns()
+        began = real_time.perf_counter_ns()
         served = self.served
         number, name, arguments = decode_request(frame)
 
@@ -261,7 +261,7 @@ class Connection(Peer):
         else:
             answer, failed = execute(number, name, served, arguments)
 
-        took = time.perf_counter_ns() - began
+        took = real_time.perf_counter_ns() - began
         if took > _SLOW_NANOSECONDS:
             self._note_slow_request(name, took)
         elif score:
@@ -316,7 +316,7 @@ class Connection(Peer):
     def _send(self, answer: bytes | memoryview) -> None:
         """Block until the peer has read an answer, or the deadline passes; no requests are read meanwhile."""
         deadline = self.deadline
-        self.deadline = time.monotonic() + self._timeouts.frame
+        self.deadline = real_time.monotonic() + self._timeouts.frame
         rest = memoryview(answer)
         while rest:
             sent = self._wait_for_peer(partial(self.socket.send, rest))
@@ -366,7 +366,7 @@ class Connection(Peer):
 
     def _linger(self) -> None:
         """Read the rest: closing with unread data would discard what was sent, such as a TLS alert."""
-        self.deadline = time.monotonic() + _LINGER_SECONDS
+        self.deadline = real_time.monotonic() + _LINGER_SECONDS
         self._shut_down(socket.SHUT_WR)
         while self._wait_for_peer(partial(socket.socket.recv, self.socket, _READ_BYTES)):
             pass

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import math
-import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ from bridge.server.local_access import connect_locally
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import options_for_hsm
 from bridge.store.disk.private_files import replace_file
+from bridge.system import real_time
 from bridge.system.forks import can_fork
 from bridge.system.processes import kill, send_signal
 
@@ -30,11 +30,11 @@ _FIRST_POLL_SECONDS = 0.0005
 
 def _poll(seconds: float) -> Iterator[None]:
     """Yield at once, and again after pauses that begin short and grow, until the time is up."""
-    end = time.monotonic() + seconds
+    end = real_time.monotonic() + seconds
     pause = _FIRST_POLL_SECONDS
     yield
-    while time.monotonic() < end:
-        time.sleep(pause)
+    while real_time.monotonic() < end:
+        real_time.sleep(pause)
         pause = min(1.5 * pause, _POLL_SECONDS)
         yield
 
@@ -119,8 +119,8 @@ def stop(home: Path) -> bool:
             _ask_to_stop(home, holder)
             asked = holder
             if holder.isdigit() and not can_fork():
-                kill_at = time.monotonic() + _KILL_SECONDS
-        if holder and time.monotonic() >= kill_at:
+                kill_at = real_time.monotonic() + _KILL_SECONDS
+        if holder and real_time.monotonic() >= kill_at:
             kill(int(holder))
             kill_at = math.inf
 

@@ -7,11 +7,9 @@ import logging
 import os
 import socket
 import ssl
-import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
 from pathlib import Path
 
 from bridge import __version__
@@ -32,7 +30,7 @@ from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.disk.layout import CERTIFICATES, IDENTITY
 from bridge.store.disk.sqlite import DATABASE, is_read_only
 from bridge.store.disk.throwaway import is_abandoned
-from bridge.system import sockets
+from bridge.system import real_time, sockets
 from bridge.system.files import remove_open_file
 from bridge.system.resources import allow_open_files, switch_threads_every, use_one_heap
 
@@ -143,7 +141,7 @@ class Daemon:
         """Return the fields of the status file that are known before the daemon runs."""
         facts: dict[str, object] = {
             "version": __version__,
-            "started": datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z"),
+            "started": real_time.now().isoformat(timespec="seconds").replace("+00:00", "Z"),
             "on-demand": self._service.on_demand,
         }
         if unix := next(filter(sockets.is_unix, self.listeners), None):
@@ -239,16 +237,16 @@ def open_cluster(home: Path, passphrase: Passphrase) -> tuple[Cluster, KnownPass
 
 def _open_when_free(home: Path, passphrase: Passphrase) -> Cluster:
     """Open a home; retry briefly, because a daemon of an older version keeps it locked while it exits."""
-    end = time.monotonic() + _CLOSE_SECONDS
+    end = real_time.monotonic() + _CLOSE_SECONDS
     while True:
         try:
             return Cluster(home, passphrase)
         except HsmError as error:
             if error.code is ReturnCode.FUNCTION_FAILED and is_served(home):
                 raise AlreadyServed(home) from None
-            if error.code is not ReturnCode.FUNCTION_FAILED or time.monotonic() > end:
+            if error.code is not ReturnCode.FUNCTION_FAILED or real_time.monotonic() > end:
                 raise
-        time.sleep(_POLL_SECONDS)
+        real_time.sleep(_POLL_SECONDS)
 
 
 def _method_names(service: Service) -> list[str]:

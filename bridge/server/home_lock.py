@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import secrets
-import time
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -16,6 +15,7 @@ from bridge.store.disk.layout import options_for_hsm
 from bridge.store.disk.private_files import open_shared, replace_file
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.disk.throwaway import is_abandoned
+from bridge.system import real_time
 from bridge.system.files import open_file, read_at, remove_open_file, write_at
 from bridge.system.locks import try_lock, unlock
 
@@ -71,7 +71,7 @@ class HomeLock:
                 remove_open_file(self._home / STOP)
                 return
             # is_served holds the lock for a moment too.
-            time.sleep(_PAUSE_SECONDS)
+            real_time.sleep(_PAUSE_SECONDS)
         raise AlreadyServed(self._home)
 
     def write_pid(self) -> None:

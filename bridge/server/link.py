@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import socket
 import threading
-import time
 
 import msgpack
 
@@ -20,6 +19,7 @@ from bridge.contract.protocol_frames import (
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.server.endpoint import UNIX, failure_reason
+from bridge.system import real_time
 
 HELLO = "hello"
 _READ_BYTES = 64 * 1024
@@ -55,7 +55,7 @@ class Link:
             request = self._encode(number, method, arguments)
             answered = 0
             try:
-                answered, code, content = exchange(self._socket, request, time.monotonic() + self._timeout)
+                answered, code, content = exchange(self._socket, request, real_time.monotonic() + self._timeout)
             except OSError as error:
                 raise self._connection_error(method, error) from None
             except MalformedFrame:
@@ -150,7 +150,7 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
     """Send a request; return the number, code and content of its answer.
 
     Args:
-        end: the deadline, on the clock of :func:`time.monotonic`.
+        end: the deadline, on the clock of :func:`real_time.monotonic`.
 
     Raises:
         MalformedFrame: if the answer violates the protocol.
@@ -179,7 +179,7 @@ def _read(connection: socket.socket, count: int, end: float) -> bytes:
 
 
 def _seconds_until(end: float) -> float:
-    left = end - time.monotonic()
+    left = end - real_time.monotonic()
     if left <= 0:
         raise TimeoutError
     return left

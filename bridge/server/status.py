@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -22,6 +21,7 @@ from bridge.server.listeners import SOCKET
 from bridge.server.local_access import connect_locally
 from bridge.server.metrics import FILE, Scalar, Snapshot, read
 from bridge.store import Contents, contents
+from bridge.system import real_time
 
 TIMEOUT = 5.0  # seconds
 _MAX_TIMEOUT = 86400.0  # sockets refuse timeouts of centuries
@@ -122,7 +122,7 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
         return Status(home, State.STOPPED, contents=_contents(home))
 
     facts, problem = _read_record(home / RECORD)
-    began = time.monotonic()
+    began = real_time.monotonic()
     try:
         info = _request_info(str(facts.get("socket") or home / SOCKET), timeout)
         state = State.RUNNING
@@ -132,7 +132,7 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
         info = {}
         state = State.NOT_ANSWERING
         problem = str(error)
-    seconds = time.monotonic() - began
+    seconds = real_time.monotonic() - began
 
     counters = None
     try:
@@ -157,7 +157,7 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
         _NoAnswer: with the reason as a sentence.
     """
     timeout = min(_MAX_TIMEOUT, timeout)  # in this order, NaN is ignored
-    end = time.monotonic() + timeout
+    end = real_time.monotonic() + timeout
 
     info = None
     try:

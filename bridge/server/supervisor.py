@@ -8,12 +8,12 @@ import os
 import selectors
 import signal
 import socket
-import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from types import FrameType
 
+from bridge.system import real_time
 from bridge.system.forks import fork
 from bridge.system.processes import DEFECT, send_signal
 from bridge.system.resources import cpu_time_of
@@ -61,7 +61,7 @@ class Supervisor:
 
     def _on_stop_signal(self, _number: int, _frame: FrameType | None) -> None:
         if self._stop_deadline is None:
-            self._stop_deadline = time.monotonic() + _STOP_SECONDS
+            self._stop_deadline = real_time.monotonic() + _STOP_SECONDS
         else:
             self._stop_deadline = 0.0  # a second signal stops it at once
 
@@ -74,7 +74,7 @@ class Supervisor:
             _log.error("a worker cannot be started", extra={"reason": error.strerror})
             pulse.close()
             child_pulse.close()
-            time.sleep(_PAUSE_SECONDS)
+            real_time.sleep(_PAUSE_SECONDS)
             return True
 
         if pid == 0:
@@ -92,9 +92,9 @@ class Supervisor:
             return False
 
         _log.error("a worker died and is replaced", extra={"worker": pid, "code": os.waitstatus_to_exitcode(status)})
-        now = time.monotonic()
+        now = real_time.monotonic()
         if len(self._deaths) == _QUICK_DEATHS and now - self._deaths[0] < _QUICK_SECONDS:
-            time.sleep(_PAUSE_SECONDS)
+            real_time.sleep(_PAUSE_SECONDS)
         self._deaths.append(now)
         return True
 
@@ -112,13 +112,13 @@ class Supervisor:
 
             if self._stop_deadline is None and (reason := self._reason_to_stop()):
                 _log.info("stopping", extra={"reason": reason})
-                self._stop_deadline = time.monotonic() + _STOP_SECONDS
+                self._stop_deadline = real_time.monotonic() + _STOP_SECONDS
 
             if self._stop_deadline is not None:
                 if not is_stopping:
                     is_stopping = True
                     self._ask_to_stop(pid, pulse)
-                if time.monotonic() > self._stop_deadline:
+                if real_time.monotonic() > self._stop_deadline:
                     _log.warning("a worker does not end and is killed", extra={"worker": pid})
                     send_signal(pid, "SIGKILL")
 

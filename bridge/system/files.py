@@ -16,10 +16,11 @@ import shutil
 import stat
 import sys
 import threading
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+
+from bridge.system import real_time
 
 if sys.platform == "win32":
     from bridge.system import windows
@@ -198,8 +199,8 @@ def _remove_empty_folder(path: Path) -> None:
 
 def _wait_until_closed(change: Callable[[], object]) -> None:
     """Make a change; on Windows, repeat it for a while if it is refused, because a file may be open."""
-    end = time.monotonic() + _PATIENCE_SECONDS
-    while sys.platform == "win32" and time.monotonic() < end:
+    end = real_time.monotonic() + _PATIENCE_SECONDS
+    while sys.platform == "win32" and real_time.monotonic() < end:
         try:
             change()
             return
@@ -208,5 +209,5 @@ def _wait_until_closed(change: Callable[[], object]) -> None:
             if error.errno not in (errno.EACCES, errno.ENOTEMPTY):
                 raise
         gc.collect()  # a mapped file is closed only with its last view
-        time.sleep(_PAUSE_SECONDS)
+        real_time.sleep(_PAUSE_SECONDS)
     change()

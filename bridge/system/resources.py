@@ -11,6 +11,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from bridge.system import real_time
+
 if sys.platform != "win32":
     import resource
 
@@ -41,7 +43,7 @@ def cpu_time_of(pid: int) -> str:
             stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
             _, _, state = stat.rpartition(") ")
             if state.startswith("D"):  # it waits for the disk
-                return f"at {time.monotonic_ns()}"
+                return f"at {real_time.monotonic_ns()}"
 
         # This is the clock id of clock_getcpuclockid(3). It works even where systemd's ProtectProc hides /proc/PID.
         clock_id = ~pid << 3 | 2

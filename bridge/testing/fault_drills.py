@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
@@ -16,6 +15,7 @@ from bridge.cluster.fault_settings import order, set_faults
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import DRILL, Observation
 from bridge.engine.limits import MAX_FAILED_LOGINS
+from bridge.system import real_time
 from bridge.testing.restarts import restarted
 
 DRILLS = {
@@ -299,15 +299,15 @@ class _Drill:
 
     def _repeat_until(self, attempt: Callable[[], bool], seconds: float) -> bool:
         """Return whether an attempt succeeds. The last one begins after the time is over."""
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
+        deadline = real_time.monotonic() + seconds
+        while real_time.monotonic() < deadline:
             if attempt():
                 return True
             self._sleep(_SECONDS_BETWEEN_CALLS)
         return attempt()
 
     def _sleep(self, seconds: float) -> None:
-        time.sleep(seconds)
+        real_time.sleep(seconds)
         self.outcome.seconds += seconds
 
     def _round(self, plan: Plan, calls: int, lost: str = "") -> Plan:
@@ -359,7 +359,7 @@ class _Drill:
         """Call the program, end the fault if that takes too long, and return whether it succeeded."""
         timer = Timer(self.patience, end_fault)
         timer.start()
-        began = time.monotonic()
+        began = real_time.monotonic()
 
         try:
             self.program()
@@ -369,7 +369,7 @@ class _Drill:
             self.outcome.errors.append(error)
             return False
         finally:
-            self.outcome.seconds += time.monotonic() - began
+            self.outcome.seconds += real_time.monotonic() - began
             timer.cancel()
             timer.join()
         return True

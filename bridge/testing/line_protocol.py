@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable, Iterator
 from typing import TextIO
 
 from bridge.engine import HsmError
+from bridge.system import real_time
 from bridge.system.processes import Parent
 from bridge.system.streams import has_lost_reader
 from bridge.testing.hsm_requests import Answer, DrillStopped
@@ -51,7 +51,7 @@ class LineProtocol:
         The parent alone does not show that: it may be a script between the client and this command.
         """
         if self._client.is_running():
-            time.sleep(_SECONDS_TO_DIE)
+            real_time.sleep(_SECONDS_TO_DIE)
         return self._client.is_running() and not has_lost_reader(self._responses.fileno())
 
     def call_program(self) -> None:

@@ -12,7 +12,6 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
 
@@ -29,6 +28,7 @@ from bridge.server.listeners import Address, parse_address
 from bridge.server.threaded_daemon import ThreadedDaemon, prepare_process
 from bridge.store.disk.layout import CERTIFICATE, CUSTOMER_CA, KEY
 from bridge.store.disk.private_files import make_folder, write_new
+from bridge.system import real_time
 from bridge.system.process_privacy import forget_secrets, hide_variables
 
 _HOST = "127.0.0.1"
@@ -115,7 +115,7 @@ def _write_certificates(folder: Path) -> None:
     from bridge.ca.alternative_names import subject_names
     from bridge.ca.certificates import Issuer, new_key, private_pem
 
-    now = datetime.now(UTC)
+    now = real_time.now()
     issuer = Issuer.new(now, RULES["server.test_ca_prefix"])
     key = new_key()
     certificate = issuer.issue("test HSM", key.public_key(), now, subject_names([_HOST, "localhost"]))

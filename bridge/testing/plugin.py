@@ -6,7 +6,6 @@ import inspect
 import itertools
 import os
 import sys
-import time
 from collections.abc import Generator, Iterator
 from contextlib import closing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any
@@ -14,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from bridge.locate.runs import named_run
+from bridge.system import real_time
 from bridge.testing.fixture_options import HELP
 from bridge.testing.pytest_settings import (
     INI_TYPES,
@@ -111,7 +111,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_sessionstart(session: pytest.Session) -> None:
     """Find the report's file, before a test changes the variables or the current folder."""
-    session.config.stash[_BEGAN] = time.time()
+    session.config.stash[_BEGAN] = real_time.time()
     file = configured(session.config, "report") or setting("HSMBRIDGE_REPORT")
     session.config.stash[_FILE] = file
     if file:

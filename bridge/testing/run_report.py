@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import secrets
-import time
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
@@ -29,6 +28,7 @@ from bridge.production.report_file import (
 )
 from bridge.production.report_text import VERBOSE, lines
 from bridge.production.report_words import Spelling
+from bridge.system import real_time
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 PYTEST = "pytest"
@@ -100,7 +100,7 @@ class RunReport:
         self._observations = Counter[Observation]()
         self._tests = defaultdict[str, Counter[Observation]](Counter)
         self.tests_run: set[str] = set()
-        self.began = time.time()
+        self.began = real_time.time()
         self._file = file or setting("HSMBRIDGE_REPORT")
         self._rate = (rate or setting("HSMBRIDGE_RATE")).strip()
         self._writer = secrets.token_hex(8)
@@ -154,7 +154,7 @@ class RunReport:
         paths = [] if self._run else sorted(self.code)
         versions = self._contents.versions(paths, (each.place for each in observations))
         return Part(
-            self._writer, self._run or self.runner, time.time(), is_finished, observations, versions, self._tests
+            self._writer, self._run or self.runner, real_time.time(), is_finished, observations, versions, self._tests
         )
 
     def _with_part(self, parts: Sequence[Part], own: Part) -> list[Part]:

@@ -6,7 +6,6 @@ import json
 import os
 import secrets
 import threading
-import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
@@ -31,6 +30,7 @@ from bridge.production.report_file import observations_as_json
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import prepare_process
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, clusters_in, set_strictness
+from bridge.system import real_time
 from bridge.system.files import remove_folder
 from bridge.system.process_privacy import forget_secrets
 from bridge.testing.fixture_options import Shape
@@ -150,7 +150,7 @@ class _Server:
             self._switch_home(strictness)
         self._switch_home(strictness)
 
-        add_twin_keys(self._clusters, time.time(), plan.kms_keys)
+        add_twin_keys(self._clusters, real_time.time(), plan.kms_keys)
         return answer
 
     def _take_observations(self) -> Answer:
@@ -173,7 +173,7 @@ class _Server:
 
     def _create_cluster(self, plan: Plan, strictness: Strictness) -> Answer:
         clusters = self._clusters
-        now = time.time()
+        now = real_time.time()
         user = _user_of(plan)
         password = plan.passwords.get(user) or secrets.token_hex(12)
         users = Users(admin_password=secrets.token_hex(12).encode(), name=user, password=password.encode())

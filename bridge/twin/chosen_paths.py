@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import hashlib
 import os
-import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
@@ -17,6 +16,7 @@ from bridge.properties.lines import escaped
 from bridge.properties.places import NamedPath
 from bridge.properties.settings import SETTINGS, Properties
 from bridge.store.disk.private_files import write_new
+from bridge.system import real_time
 from bridge.system.files import is_held_open, is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock
 from bridge.text import MAX_FILE_BYTES, file_bytes
@@ -172,16 +172,16 @@ def _is_ours(mark: int, path: Path) -> bool:
 
 def _lock(mark: Path) -> int | None:
     """Return the locked descriptor of a mark; None if another process keeps it."""
-    end = time.monotonic() + _HANDOVER_SECONDS
+    end = real_time.monotonic() + _HANDOVER_SECONDS
     while True:
         descriptor = open_file(mark, os.O_RDWR | os.O_CREAT)
         if try_lock(descriptor) and not is_removed(descriptor, mark):
             return descriptor
 
         os.close(descriptor)
-        if time.monotonic() > end:
+        if real_time.monotonic() > end:
             return None
-        time.sleep(_PAUSE_SECONDS)
+        real_time.sleep(_PAUSE_SECONDS)
 
 
 def _fingerprint(path: Path) -> bytes:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from dataclasses import replace
@@ -24,6 +23,7 @@ from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
 from bridge.store.home.creation import create_home, staged_home
 from bridge.store.home.probed_findings import write_probed
+from bridge.system import real_time
 from bridge.twin.certificates import stored_certificates
 from bridge.twin.home_files import write_home_files
 from bridge.twin.issuing import with_issued_certificates
@@ -171,12 +171,12 @@ def _keys(hsm: Hsm, plan: Plan, first_user: str, progress: Progress) -> list[Hsm
 
 def _logged_progress() -> Progress:
     """Return progress for the logs of containers and builds, which cannot overwrite a line."""
-    due = time.monotonic() + _PROGRESS_SECONDS
+    due = real_time.monotonic() + _PROGRESS_SECONDS
 
     def log(task: str, done: int, total: int) -> None:
         nonlocal due
-        if time.monotonic() >= due:
-            due = time.monotonic() + _PROGRESS_SECONDS
+        if real_time.monotonic() >= due:
+            due = real_time.monotonic() + _PROGRESS_SECONDS
             log_line(f"{task}: {done:,} of {total:,}.")
 
     return log

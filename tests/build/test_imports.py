@@ -130,3 +130,13 @@ def test_only_the_class_that_chooses_the_environment_knows_the_fixtures():
     ]
 
     assert knowing == ["Environments"]
+
+
+def test_code_that_may_share_a_process_with_tests_reads_only_the_real_clock():
+    in_own_process = [ROOT / "bridge" / name for name in ("aws", "cli", "speed")]
+    clock = re.compile(r"(?<![\w.])(time\.(time|monotonic|perf_counter|sleep)|datetime\.now|date\.today)")
+
+    sources = [file for file in (ROOT / "bridge").rglob("*.py") if not any(map(file.is_relative_to, in_own_process))]
+    readers = [file.name for file in sources if clock.search(file.read_text(encoding="utf-8"))]
+
+    assert readers == []

@@ -4,11 +4,9 @@ import json
 import shlex
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from types import SimpleNamespace
 
 import botocore.session
 import pytest
@@ -16,7 +14,7 @@ import pytest
 from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
 from bridge.server.home_lock import is_served
-from bridge.system import files
+from bridge.system import real_time
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.temporary_folder import TemporaryFolder
 from platforms.programs import PATIENCE, PYTEST, command, hsmbridge, run, until
@@ -253,7 +251,7 @@ def test_a_file_that_stays_open_in_a_home_delays_no_later_test(folder, monkeypat
 
     with (earlier.path / "home/open").open("wb"):
         earlier.close()
-        monkeypatch.setattr(files, "time", SimpleNamespace(monotonic=time.monotonic, sleep=pauses.append))
+        monkeypatch.setattr(real_time, "sleep", pauses.append)
         assert left_after_another_test(folder) == [earlier.path]
         assert pauses == []
 

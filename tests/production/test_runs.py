@@ -213,7 +213,10 @@ def test_a_named_run_judges_and_clears_the_findings_of_programs_without_a_name(h
 def test_an_iv_that_a_running_program_is_about_to_read_is_not_lost(home, monkeypatch):
     add_uses(home, {Observation("gcm-iv-not-read"): 1, Observation("encrypt", "AES"): 1})
     assert verdict(home, "") == "fails"
-    monkeypatch.setattr("time.sleep", lambda _: add_uses(home, {Observation("gcm-iv-not-read", outcome="iv-read"): 1}))
+    monkeypatch.setattr(
+        "bridge.system.real_time.sleep",
+        lambda _: add_uses(home, {Observation("gcm-iv-not-read", outcome="iv-read"): 1}),
+    )
     assert verdict(home, "") == "passes"
 
 

@@ -60,7 +60,7 @@ def client(tmp_path, monkeypatch) -> Iterator[Client]:
     with own, accepted, closing(Counters(tmp_path / "metrics", METHODS)) as counters:
         client = Client(own, accepted, counters)
         clocks = SimpleNamespace(perf_counter_ns=lambda: client.now, monotonic=time.monotonic)
-        monkeypatch.setattr(connection_handler, "time", clocks)
+        monkeypatch.setattr(connection_handler, "real_time", clocks)
         yield client
 
 

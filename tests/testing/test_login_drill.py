@@ -70,8 +70,8 @@ def log_in(hsm):
 @pytest.fixture
 def clock(monkeypatch):
     clock = Clock()
-    monkeypatch.setattr(fault_drills, "time", clock)
-    monkeypatch.setattr(drill_faults, "time", clock)
+    monkeypatch.setattr(fault_drills, "real_time", clock)
+    monkeypatch.setattr(drill_faults, "real_time", clock)
     return clock
 
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 from contextlib import closing
 from pathlib import Path
 
 from bridge.store.disk.private_files import is_alone, open_shared
+from bridge.system import real_time
 from bridge.system.files import is_removed, read_at, write_at
 
 _BYTES = 8
@@ -45,7 +45,7 @@ class ChangeCounter:
 
         Removal is checked only at intervals, so a process that creates a new file waits one interval before it commits.
         """
-        now = time.monotonic()
+        now = real_time.monotonic()
         if now - self._last_check > REMOVAL_CHECK_SECONDS:
             if self.is_removed:
                 return False

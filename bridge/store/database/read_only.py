@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sqlite3
-import time
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
@@ -18,6 +17,7 @@ from bridge.store.database.schema import VERSION, migrate, version_of
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.sqlite import DATABASE, connect, log_of
 from bridge.store.formats.sealer import Sealer
+from bridge.system import real_time
 from bridge.system.closing import close_on_error
 from bridge.typing_override import override
 
@@ -103,7 +103,7 @@ class ReadOnlyStorage(Storage):
 
         # Another write within the same tick would leave the same stamp.
         last_write = max(written for _, _, written in stamp)
-        if time.time_ns() > last_write + _TICK_NS:
+        if real_time.time_ns() > last_write + _TICK_NS:
             self._last_stamp = stamp
         else:
             self._last_stamp = ()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -23,6 +22,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import GENERATION
 from bridge.store.formats.records import SETTINGS_NAME, encode
 from bridge.store.formats.sealer import Sealer
+from bridge.system import real_time
 from bridge.typing_override import override
 
 _HANDLE_BATCH = 1024
@@ -199,7 +199,7 @@ class SqlStorage(Storage, Locking):
             self._old_counters.append(self._counter)
             self._counter = ChangeCounter(self._home / GENERATION)
             # Give all processes the time to notice that the old file is gone.
-            time.sleep(REMOVAL_CHECK_SECONDS)
+            real_time.sleep(REMOVAL_CHECK_SECONDS)
 
     @contextmanager
     def _read_transaction(self) -> Iterator[Connection]:

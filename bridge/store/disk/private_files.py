@@ -8,7 +8,6 @@ import os
 import secrets
 import shutil
 import stat
-import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
@@ -17,7 +16,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.quoting import printable
 from bridge.store.disk.layout import home_around, own_parts
 from bridge.store.disk.throwaway import is_throwaway
-from bridge.system import files, locks, users
+from bridge.system import files, locks, real_time, users
 
 _log = logging.getLogger(__name__)
 
@@ -108,7 +107,7 @@ def _remove_abandoned(draft: Path) -> None:
     Raises:
         OSError: if its process holds the lock, or the draft is gone.
     """
-    if any(draft.iterdir()) or draft.stat().st_mtime < time.time() - _LOCKING_SECONDS:
+    if any(draft.iterdir()) or draft.stat().st_mtime < real_time.time() - _LOCKING_SECONDS:
         with _lock_folder(draft):
             draft_beside(draft).unlink(missing_ok=True)
             shutil.rmtree(draft)

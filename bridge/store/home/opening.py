@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Mapping
 from contextlib import closing
 from pathlib import Path
@@ -34,13 +33,14 @@ from bridge.store.disk.sqlite import DATABASE, connect_without_sync, is_read_onl
 from bridge.store.formats.sealer import Sealer
 from bridge.store.home import master_key
 from bridge.store.home.presence import HomePresence
+from bridge.system import real_time
 from bridge.system.closing import close_on_error
 
 
 def open_home(
     home: Path,
     passphrase: Passphrase = passphrase_from_environment,
-    clock: Callable[[], float] = time.time,
+    clock: Callable[[], float] = real_time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
     """Open a home's first HSM, without its cluster; other processes may have it open too.
@@ -77,7 +77,7 @@ def open_hsm(
     folder: Path,
     key: bytes,
     presence: Presence,
-    clock: Callable[[], float] = time.time,
+    clock: Callable[[], float] = real_time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
     """Open the HSM in a folder with the home's master key."""

@@ -7,11 +7,11 @@ the time at which AWS would have finished. They serve only the report, so errors
 from __future__ import annotations
 
 import os
-import time
 from contextlib import suppress
 from pathlib import Path
 
 from bridge.store.disk.layout import CLUSTERS, SERVICE
+from bridge.system import real_time
 from bridge.system.files import make_private_folder
 
 INITIALIZATION = "initialization"
@@ -33,7 +33,7 @@ class UnseenChanges:
 
     def add(self, name: str, seconds: float) -> None:
         """Add a change that takes this long, and delete the files of all changes that are over."""
-        now = time.time()
+        now = real_time.time()
         for file, end in _ends(self._folder).items():
             if end <= now:
                 _delete(file)
@@ -50,7 +50,7 @@ class UnseenChanges:
 
     def names(self) -> set[str]:
         """Return the changes that AWS would still be making."""
-        now = time.time()
+        now = real_time.time()
         return {
             file.name.removeprefix(self._prefix)
             for file, end in _ends(self._folder).items()
