@@ -1,0 +1,140 @@
+"""The part of the pytest plugin that fails a test for its findings, and explains a failure."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from bridge.testing.pytest_report import OBSERVED, name_of, own_part, record_run
+
+if TYPE_CHECKING:
+    from collections import Counter
+
+    from bridge.engine.findings.observations import Observation
+    from bridge.properties.settings import Properties
+    from bridge.testing.checks import Source, Trial
+    from bridge.testing.pytest_findings import Policy
+
+PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
+_TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
+_RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
+_IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
+
+
+@contextmanager
+def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> Iterator[None]:
+    """Have the observations of a fixture judged with its test, and add them to the report of the run.
+
+    A test's HSMs are its own, so their counts stay where they are.
+    """
+    from bridge.testing.checks import Trial
+    from bridge.testing.run_report import of_test
+
+    def declared() -> Counter[Observation]:
+        return policy.declarations.applied_to(source())
+
+    trial = request.node.stash.setdefault(_TRIAL, Trial(request.node.nodeid, policy.fail_on))
+    trial.sources.append(declared)
+    own_part(request.config)
+
+    yield
+    trial.sources.remove(declared)
+    observations = declared()
+    trial.sources.append(observations.copy)
+    recorded = request.config.stash.setdefault(OBSERVED, [])
+    recorded.append((name_of(request.node), of_test(request.node.nodeid, observations)))
+
+
+def _new_findings(item: pytest.Item) -> str:
+    from bridge.testing.pytest_findings import new_findings
+
+    return new_findings(item.stash[_TRIAL])
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Fail a test for its findings, and for those of its set-up. pytest does not get here if the test raises."""
+    _fail_for_findings(item)
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    """Report the findings of a test's teardown as an error, because its result is out by then."""
+    _fail_for_findings(item)
+
+
+def _fail_for_findings(item: pytest.Item) -> None:
+    if _TRIAL not in item.stash:
+        return
+
+    findings = _new_findings(item)
+    if findings:
+        item.stash[_RAISED] = findings
+        pytest.fail(findings, pytrace=False)
+
+
+@pytest.hookimpl(hookwrapper=True, specname="pytest_runtest_call")
+def pytest_runtest_call_wrapper(item: pytest.Item) -> Generator[None, Any]:
+    """Note that the test's own code runs."""
+    item.stash[_IN_CALL] = True
+    yield
+    item.stash[_IN_CALL] = False
+
+
+# Not `wrapper=True`: with a pluggy before 1.2, that would stop every run of pytest.
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
+    """Note that a test has run, and add the findings to its error if it has failed anyway."""
+    outcome = yield
+    report = outcome.get_result()
+    is_end_of_call = call.when == "call" and not item.stash.get(_IN_CALL, False)
+    if is_end_of_call and not _has_given_up(report, call):
+        record_run(item)
+    if _TRIAL not in item.stash:
+        return
+
+    # The test goes on after a skipped subtest, and is judged when it ends.
+    is_skipped_subtest = report.skipped and item.stash.get(_IN_CALL, False)
+    if not report.passed and not is_skipped_subtest:
+        # unittest puts its own error in the place of the one that was raised for the findings.
+        findings = item.stash.get(_RAISED, "") or _new_findings(item)
+        is_only_error = call.excinfo is not None and getattr(call.excinfo.value, "msg", None) == findings
+        if is_only_error and hasattr(report, "wasxfail"):
+            # xfail expects an error of the test itself.
+            report.outcome = "failed"
+            del report.wasxfail
+        if report.failed and not is_only_error:
+            _explain_failure(item, report, call, findings)
+
+    item.stash[_RAISED] = ""
+    if call.when == "teardown":
+        del item.stash[_TRIAL]  # another plugin may run the test again
+
+
+def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> bool:
+    """Return whether a test has skipped itself, or has called ``pytest.xfail``. The mark xfail lets it run."""
+    has_called_xfail = call.excinfo is not None and call.excinfo.errisinstance(pytest.xfail.Exception)
+    return has_called_xfail or (report.skipped and not hasattr(report, "wasxfail"))
+
+
+def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
+    """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
+    from bridge.testing.pytest_remedies import advice_after, advice_on_library, for_pytest
+
+    lines = findings.splitlines()
+    if call.excinfo is not None:
+        lines += [line for line in advice_after(call.excinfo.value) if line not in lines]
+    if PROPERTIES in item.stash:
+        lines += advice_on_library(item.stash[PROPERTIES], report.longreprtext)
+    text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(item.stash[_TRIAL].clues())]))
+    if not text:
+        return
+
+    add_section = getattr(report.longrepr, "addsection", None)  # only a traceback has it
+    if add_section is not None:
+        add_section("hsmbridge", text)
+    else:
+        report.longrepr = f"{report.longrepr}\n\n{text}"
