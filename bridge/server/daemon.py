@@ -74,7 +74,7 @@ class Daemon:
         """Open a home, and listen.
 
         Args:
-            inherited: the listeners that systemd has passed.
+            inherited: listeners that are open already, such as those that systemd has passed.
 
         Raises:
             AlreadyServed: if the home has a daemon.
@@ -132,7 +132,7 @@ class Daemon:
             self.listeners += self._local.sockets
 
         # AWS's API gives the daemon an address for other machines; the HSMs' port may lead to another cluster.
-        self._hsms = HsmListeners(home, self.listeners, disabled=service.on_demand and bool(service.listen))
+        self._hsms = HsmListeners(home, self.listeners, disabled=service.on_demand and needs_tls)
         self._facts = self._facts_at_start()
         self._counters = metrics.Counters(home / metrics.FILE, _method_names(service))
         self._held.callback(self._counters.close)

@@ -7,7 +7,7 @@ import os
 import signal
 import socket
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
 from contextvars import Context
 from pathlib import Path
@@ -43,12 +43,19 @@ class ThreadedDaemon(Keeper):
     """
 
     def __init__(
-        self, home: Path, service: Service, passphrase: Passphrase = lambda: None, *, owns_process: bool = False
+        self,
+        home: Path,
+        service: Service,
+        passphrase: Passphrase = lambda: None,
+        *,
+        owns_process: bool = False,
+        inherited: Sequence[socket.socket] = (),
     ) -> None:
         """Return once it listens, and has written its status file.
 
         Args:
             owns_process: this process does nothing else, so ``serve --stop`` may kill it.
+            inherited: further listeners, which it closes when it ends.
 
         Raises:
             HsmError: as :class:`Daemon`; ``FUNCTION_FAILED`` if the system refuses a thread.
@@ -57,7 +64,7 @@ class ThreadedDaemon(Keeper):
         self._ordering = threading.RLock()  # a signal's handler may interrupt its owner
 
         with translate_errors(home), ExitStack() as undo:
-            self._daemon = Daemon(home, service, passphrase)
+            self._daemon = Daemon(home, service, passphrase, inherited)
             undo.callback(self._daemon.close)
             if owns_process:
                 self._daemon.lock.write_pid()
@@ -88,9 +95,13 @@ class ThreadedDaemon(Keeper):
         self._end_orders()
         self._thread.join()
 
+    def is_running(self) -> bool:
+        """Return False once it has ended."""
+        return self._thread.is_alive()
+
     def wait(self) -> None:
         """Wait until it has ended."""
-        while self._thread.is_alive():
+        while self.is_running():
             # On Windows, Ctrl-C does not interrupt this call.
             self._thread.join(_INTERRUPT_SECONDS)
 

@@ -48,6 +48,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         folder: Path | None = None,
         users: Mapping[str, str] | None = None,
         *,
+        default_password: str = "",
         admin_password: str = "",
         skipped_handles: int = 0,
         **shape: Unpack[Shape],
@@ -56,6 +57,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
         Args:
             users: crypto users with their passwords, after those of the properties; the first one becomes ``user``.
+            default_password: of the crypto users that have no other; by default a random one.
             admin_password: by default a random one.
             skipped_handles: how many handles no new key gets.
 
@@ -64,7 +66,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         """
         self.properties = read_properties(shape.get("properties"))
         users = {**self.properties.logins, **(users or {})}
-        password = secrets.token_hex(12)
+        password = default_password or secrets.token_hex(12)
         self.password = next(iter(users.values()), password)
         self.admin_password = admin_password or secrets.token_hex(12)
         self._open = ExitStack()
@@ -87,6 +89,9 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     @cached_property
     def session(self) -> Session:
         """A session of the crypto user, for tests in Python."""
+        return self._new_session()
+
+    def _new_session(self) -> Session:
         cluster = self._open.enter_context(closing(Cluster(self.home)))
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, self.user, self.password.encode())
@@ -118,9 +123,10 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     @cached_property
     def _endpoint(self) -> Endpoint:
-        from bridge.testing.network_access import open_endpoint, served_by_child
+        from bridge.testing.daemon_process import DaemonProcess
+        from bridge.testing.network_access import open_endpoint
 
-        return open_endpoint(self.home, lambda home: self._open.enter_context(served_by_child(home)))
+        return open_endpoint(self.home, lambda home: self._open.enter_context(closing(DaemonProcess(home))).serve(home))
 
     @property
     def pkcs11_library(self) -> Path:
