@@ -72,6 +72,9 @@ class Channel:
     @java_method
     def run(self) -> None:
         """Run the call."""
+        self._run()
+
+    def _run(self) -> None:
         memory = self._memory
         number, CALLER.thread, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
         session = self._sessions[number].session

@@ -13,6 +13,7 @@ from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, u
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
 from bridge.spellings import nearest, plain
+from bridge.system.working_directory import working_directory
 from bridge.text import absolute_path, strip_bom_and_newline
 
 _MAX_KEY_LENGTH = 64  # of a misspelt key
@@ -29,7 +30,7 @@ _FIELDS = {_stem(setting.key): name for name, setting in SETTINGS.items()}
 
 
 def read_properties(file: Path | str | None) -> Properties:
-    """Return what a file says; nothing for None. It is parsed once in a process, unless it changes.
+    """Return what a file says; nothing for None. It is parsed once for a working directory, unless it changes.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if it cannot be read, or with the line of its first mistake.
@@ -38,11 +39,12 @@ def read_properties(file: Path | str | None) -> Properties:
         return NO_PROPERTIES
 
     path = absolute_path(strip_bom_and_newline(str(file)))
-    return _parse(path, content_of(path))
+    return _parse(path, content_of(path), working_directory())
 
 
 @lru_cache(maxsize=16)
-def _parse(file: Path, content: bytes) -> Properties:
+def _parse(file: Path, content: bytes, _folder: str) -> Properties:
+    """The paths of its lines begin in the working directory, so the cache must know that too."""
     values: dict[str, Any] = {"lines": {}, "warnings": []}
     seen: dict[tuple[str, str], Line] = {}
     for line in lines_of(file, content):

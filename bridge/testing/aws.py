@@ -10,12 +10,15 @@ import sys
 from collections.abc import Iterable, Mapping
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
+from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from bridge.store.home.accepted_findings import set_accepted
+from bridge.system import real_time
 from bridge.system.proxies import no_proxy_variables
+from bridge.testing.patches import unpatched_call
 
 _SIGKILL = 9  # the module signal lacks it on Windows
 _KILLED = " Its process was killed, as the system does when memory runs out: give the tests more, or use fewer workers."
@@ -109,6 +112,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self.twin_summary = response.pop("twin_summary", self.twin_summary)
         return response
 
+    @unpatched_call
     def reset(self) -> None:
         """Delete all resources but a twin's KMS keys. The address and the access keys stay valid.
 
@@ -146,17 +150,23 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         return ActiveCluster(**cluster)
 
     @cached_property
+    @unpatched_call
     def session(self) -> Any:
         """A boto3 session; boto3 must be installed. Its clients take the address from :attr:`variables`."""
         import boto3
 
         return boto3.Session(self.access_key, self.secret_key, region_name=self.region)
 
+    @unpatched_call
     def client(self, service: str) -> Any:
         """Return a boto3 client for this endpoint, regardless of the environment."""
         from botocore.config import Config
 
         return self.session.client(service, endpoint_url=self.url, config=Config(proxies={}))
+
+    def now(self) -> datetime:
+        """Return the time by which it checks signatures, also while a test has frozen or moved its own clock."""
+        return real_time.now()
 
     def close(self) -> None:
         """Stop the process."""

@@ -18,6 +18,7 @@ from bridge.jvm import host
 from bridge.jvm.signals import handle_signals
 from bridge.store.home.creation import FIRST_HANDLE
 from bridge.testing.hsm import TemporaryHsm
+from bridge.testing.patches import unpatched_call
 
 if TYPE_CHECKING:
     from bridge.testing.moving_host import MovingHost
@@ -107,6 +108,7 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         served = host.served()
         return served is not None and served.home == self._hsm.home.resolve()
 
+    @unpatched_call
     def _begin_unless_own_hsm(self) -> None:
         served = host.served()
         has_named_home = served is not None and served.is_named

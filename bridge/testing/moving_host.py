@@ -10,7 +10,8 @@ from bridge.cluster import Clusters
 from bridge.contract.protocol_frames import encode_success
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.jvm.engine import JPypeHost, Sessions
+from bridge.jvm.engine import Channel, JPypeHost, Sessions, java_method
+from bridge.testing.patches import unpatched_call
 from bridge.typing_override import override
 
 _ENDED = (
@@ -36,6 +37,10 @@ class _ReopeningSessions(Sessions):
         return self._reopen(number)
 
 
+class _UnpatchedChannel(Channel):
+    _run = unpatched_call(Channel._run)
+
+
 class MovingHost(JPypeHost):
     """Opens a session again when a later test uses it, because a static initializer logs in only once."""
 
@@ -59,13 +64,20 @@ class MovingHost(JPypeHost):
                 self._openings[number] = self._openings[number]._replace(user=context.session.user_name)
             self._sessions.clear()
 
+    @java_method
+    def channel(self, memory: Any) -> Channel:
+        """Return a channel for calls in shared memory."""
+        return _UnpatchedChannel(self._sessions, memory)
+
     @override
+    @unpatched_call
     def _open_session(self, number: int, identifier: str | None, requested: Any) -> None:
         with self._lock:
             super()._open_session(number, identifier, requested)
             self._openings[number] = _Opening(identifier, requested)
 
     @override
+    @unpatched_call
     def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
         if method != "close":
             return super()._answer(session, number, method, arguments)

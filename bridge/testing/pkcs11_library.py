@@ -69,6 +69,11 @@ def _cache() -> Path:
     return user_cache()
 
 
+def library_in(folder: Path) -> Path:
+    """Return the path at which :func:`install_library` puts the library."""
+    return folder / _CLIENT / "lib" / TREE_MODULE.name
+
+
 def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoint]) -> Path:
     """Make a client tree in a folder, and return its PKCS#11 library, which reaches an HSM without any variable.
 
@@ -77,7 +82,6 @@ def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoi
         OSError: if the folder cannot be written.
     """
     tree = Tree(folder / _CLIENT)
-    library = tree.root / "lib" / TREE_MODULE.name
     if not TREE_MODULE.exists():
         raise HsmError(ReturnCode.FUNCTION_FAILED, NO_LIBRARY)
 
@@ -92,4 +96,4 @@ def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoi
         own = {**cluster, "options": read_options(home, name)}
         content = {"clusters": [{"type": "hsm1", "cluster": own}], "logging": default_logging(component)}
         installation.write_setting(component.config, json.dumps(content).encode())
-    return library
+    return library_in(folder)

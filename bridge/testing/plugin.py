@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import os
 from collections.abc import Iterator
 from contextlib import closing
@@ -11,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from bridge.testing.fixture_options import HELP
+from bridge.testing.patches import unpatched_fixture
 from bridge.testing.pytest_settings import (
     INI_TYPES,
     OPTIONS,
@@ -22,6 +22,7 @@ from bridge.testing.pytest_settings import (
     policy_of,
     production_of,
     properties_file,
+    reading_files,
     require_class_path,
     shape_of,
     without_traceback,
@@ -35,16 +36,15 @@ if TYPE_CHECKING:
     from bridge.testing.hsm import TemporaryHsm
     from bridge.testing.jvm_loan import JvmLoan
 
+# Each imports only those before it: pytest warns of a plugin that was imported earlier.
 pytest_plugins = [
+    "bridge.testing.pytest_project",
+    "bridge.testing.pytest_marker",
+    "bridge.testing.pytest_machine",
     "bridge.testing.pytest_report",
     "bridge.testing.pytest_judging",
     "bridge.testing.pytest_jvm",
-    "bridge.testing.pytest_marker",
 ]
-
-
-# With a file, Java's key objects can outlive their test, and must not stand for the keys of a later one.
-_SKIPPED_HANDLES = itertools.cycle(range(0, 1 << 30, 1 << 16))
 
 _LOAN: pytest.StashKey[JvmLoan] = pytest.StashKey()
 
@@ -62,10 +62,11 @@ def pytest_configure(config: pytest.Config) -> None:
     """Register the marker, and check the settings.
 
     Raises:
-        pytest.UsageError: for a wrong level, a wrong accepted finding, or a mistake in hsmbridge.properties.
+        pytest.UsageError: for a wrong type, level or accepted finding, or a mistake in hsmbridge.properties.
     """
     config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *POLICY])}): give the test a new HSM")
-    if any(configured(config, name) for name in (*POLICY, "properties")):
+    settings = {name: configured(config, name) for name in OPTIONS}
+    if any(settings[name] for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
         from bridge.testing.pytest_findings import Policy
 
@@ -107,24 +108,27 @@ def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
 
 
 @pytest.fixture
+@unpatched_fixture
 def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     """The marker asks for this name, because a project may call its own fixture ``cloudhsm``, such as a client."""
     from bridge.store.home.accepted_findings import set_accepted
-    from bridge.testing.hsm import JudgedHsm
     from bridge.testing.jvm_loan import JvmLoan
+    from bridge.testing.machine_hsm import MachineHsm
     from bridge.testing.pytest_judging import PROPERTIES, judged
+    from bridge.testing.pytest_machine import machine_of
     from bridge.testing.pytest_marker import VARIABLES, environment_logins, project_variables
-    from bridge.testing.pytest_report import record_twin
+    from bridge.testing.pytest_report import REPORTER
 
     __tracebackhide__ = True  # --showlocals would print passwords
-    shape = shape_of(request)
+    shape = shape_of(request.config, request.node)
     production = production_of(shape)
-    skipped_handles = next(_SKIPPED_HANDLES) if production else 0
-    with without_traceback():
-        hsm = JudgedHsm(skipped_handles=skipped_handles, **environment_logins(request, shape), **shape)
+    machine = machine_of(request.config)
+    skipped_handles = machine.handles_to_skip(has_file=bool(production))
+    with without_traceback(), reading_files(request.config, request.node):
+        hsm = MachineHsm(machine, skipped_handles=skipped_handles, **environment_logins(request, shape), **shape)
 
     with hsm, pytest.MonkeyPatch.context() as environment:
-        record_twin(request.config, hsm.twin_summary)
+        request.config.stash[REPORTER].add_twin(hsm.twin_summary)
         request.node.stash[PROPERTIES] = hsm.properties
 
         for name in set(OTHER_HSM) - project_variables(request):
@@ -137,7 +141,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         for name, value in variables.items():
             environment.setenv(name, value)
 
-        policy = policy_of(request)
+        policy = policy_of(request.config, request.node)
         set_accepted(hsm.home, policy.declarations.accepted)
 
         is_marked = request.node.get_closest_marker("cloudhsm") is not None
@@ -152,14 +156,19 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 
 
 @pytest.fixture(scope="session")
-def _aws_process() -> Iterator[AwsEndpoint]:
+@unpatched_fixture
+def _aws_process(pytestconfig: pytest.Config) -> Iterator[AwsEndpoint]:
     from bridge.testing.aws import AwsEndpoint
+    from bridge.testing.pytest_project import in_project
 
-    with AwsEndpoint() as endpoint:
+    with in_project(pytestconfig):
+        endpoint = AwsEndpoint()
+    with endpoint:
         yield endpoint
 
 
 @pytest.fixture
+@unpatched_fixture
 def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> Iterator[AwsEndpoint]:
     """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it.
 
@@ -170,21 +179,22 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
         session, client("kms"): a session and a client of boto3.
         active_cluster(): creates a cluster with a crypto user; its ``variables`` select it and log in.
         home: the ``--home`` for commands such as ``hsmbridge aws add-role``, until the next reset.
+        now(): its time, whatever the test has done to the clock.
         reset(): deletes everything, as happens after each test. The address stays.
     """
     from bridge.production.report_file import observations_from_json
     from bridge.testing.pytest_judging import judged
     from bridge.testing.pytest_marker import give_marked_hsm
-    from bridge.testing.pytest_report import record_twin
+    from bridge.testing.pytest_report import REPORTER
     from bridge.testing.run_report import observations_in
 
     def observations() -> Counter[Observation]:
         return observations_from_json(_aws_process.uses) + observations_in(_aws_process.home)
 
     give_marked_hsm(request)
-    policy = policy_of(request)
+    policy = policy_of(request.config, request.node)
     _aws_process.let_pass(policy.declarations.accepted)
-    shape = shape_of(request)
+    shape = shape_of(request.config, request.node)
     before = _aws_process.shape
     _aws_process.shape = shape
     _aws_process.uses = []
@@ -200,13 +210,14 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
         with judged(request, policy, observations):
             yield _aws_process
 
-    record_twin(request.config, _aws_process.twin_summary)
+    request.config.stash[REPORTER].add_twin(_aws_process.twin_summary)
     # The next test may have no twin, and its KMS keys take time.
     _aws_process.shape = {name: value for name, value in shape.items() if name not in ("twin", "properties")}
     _aws_process.reset()
 
 
 @pytest.fixture
+@unpatched_fixture
 def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) -> Iterator[Any]:
     """The JCE provider of this test's ``cloudhsm``, logged in and registered as CloudHSM in a JVM of this process.
 
@@ -226,6 +237,7 @@ def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) ->
     """
     from bridge.testing.jvm_loan import JvmLoan
     from bridge.testing.pytest_jvm import make_way_for_jvm
+    from bridge.testing.pytest_project import variables_for_jvm
 
     require_class_path(request.config)
     make_way_for_jvm()
@@ -237,5 +249,7 @@ def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) ->
             # A JVM keeps the variables that it started with, and the next test has another login.
             for name in cloudhsm.login_variables:
                 environment.delenv(name, raising=False)
+            for name, value in variables_for_jvm(request.config).items():
+                environment.setenv(name, value)
             provider = loan.provider()
         yield provider

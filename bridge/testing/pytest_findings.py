@@ -15,6 +15,7 @@ from bridge.properties.reading import read_properties
 from bridge.quoting import one_of
 from bridge.testing.checks import Trial
 from bridge.testing.pytest_remedies import advice_on_switches, for_pytest
+from bridge.testing.pytest_settings import configured, given, in_file
 
 
 class Policy:
@@ -29,8 +30,7 @@ class Policy:
         """
         properties = read_properties(file)
         default = properties.fail_on if file else FailOn.NEVER
-        levels = config.getoption("cloudhsm_fail_on") or [config.getini("cloudhsm_fail_on") or default]
-        self.fail_on = _level(levels[-1])
+        self.fail_on = _level(configured(config, "fail_on") or default)
 
         self.declarations = Declarations(
             {**properties.accepted, **_configured(config, "accept")},
@@ -52,8 +52,8 @@ class Policy:
 
 
 def _configured(config: pytest.Config, verb: str) -> dict[str, str]:
-    from_options = config.getoption(f"cloudhsm_{verb}") or ()
-    return parse_reasons([*config.getini(f"cloudhsm_{verb}"), *from_options])
+    from_options = given(config, f"cloudhsm_{verb}") or ()
+    return parse_reasons([*in_file(config, verb), *from_options])
 
 
 def _marked(arguments: Mapping[str, Any], verb: str) -> dict[str, str]:

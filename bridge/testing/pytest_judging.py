@@ -8,7 +8,10 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.testing.pytest_report import OBSERVED, name_of, own_part, record_run
+from bridge.testing.patches import unpatched_call
+from bridge.testing.pytest_machine import take_from_spare
+from bridge.testing.pytest_marker import advice_on_marker
+from bridge.testing.pytest_report import REPORTER
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -20,6 +23,8 @@ if TYPE_CHECKING:
 
 PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
 _TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
+_FINISHED = pytest.StashKey[list["Counter[Observation]"]]()  # of the test's HSMs that are gone, also in earlier tries
+_IS_RERUN = pytest.StashKey[bool]()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
 
@@ -31,27 +36,43 @@ def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> It
     A test's HSMs are its own, so their counts stay where they are.
     """
     from bridge.testing.checks import Trial
-    from bridge.testing.run_report import of_test
 
     def declared() -> Counter[Observation]:
         return policy.declarations.applied_to(source())
 
-    trial = request.node.stash.setdefault(_TRIAL, Trial(request.node.nodeid, policy.fail_on))
-    trial.sources.append(declared)
-    own_part(request.config)
+    item = request.node
+    reporter = request.config.stash[REPORTER]
+    reporter.add_observations(item)
 
+    # A plugin that runs a test again must not turn its findings green: some code runs only once.
+    finished = item.stash.setdefault(_FINISHED, [])
+    if _TRIAL not in item.stash:
+        item.stash[_TRIAL] = Trial(item.nodeid, policy.fail_on, [each.copy for each in finished])
+        item.stash[_IS_RERUN] = bool(finished)
+    trial = item.stash[_TRIAL]
+
+    def finish(observations: Counter[Observation]) -> None:
+        trial.sources.append(observations.copy)
+        finished.append(observations)
+        reporter.add_observations(item, observations)
+
+    if of_wider_fixtures := take_from_spare(request.config):
+        finish(of_wider_fixtures)
+
+    trial.sources.append(declared)
     yield
     trial.sources.remove(declared)
-    observations = declared()
-    trial.sources.append(observations.copy)
-    recorded = request.config.stash.setdefault(OBSERVED, [])
-    recorded.append((name_of(request.node), of_test(request.node.nodeid, observations)))
+    finish(declared())
 
 
+@unpatched_call
 def _new_findings(item: pytest.Item) -> str:
     from bridge.testing.pytest_findings import new_findings
 
-    return new_findings(item.stash[_TRIAL])
+    findings = new_findings(item.stash[_TRIAL])
+    if findings and item.stash[_IS_RERUN]:
+        findings += "\nThe findings of this test's earlier tries count too."
+    return findings
 
 
 @pytest.hookimpl(trylast=True)
@@ -92,7 +113,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     report = outcome.get_result()
     is_end_of_call = call.when == "call" and not item.stash.get(_IN_CALL, False)
     if is_end_of_call and not _has_given_up(report, call):
-        record_run(item)
+        item.config.stash[REPORTER].add_run(item)
     if _TRIAL not in item.stash:
         return
 
@@ -120,13 +141,17 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
     return has_called_xfail or (report.skipped and not hasattr(report, "wasxfail"))
 
 
+@unpatched_call
 def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
+    from bridge.testing.pytest_neighbours import advice_on_plugins
     from bridge.testing.pytest_remedies import advice_after, advice_on_library, for_pytest
 
     lines = findings.splitlines()
     if call.excinfo is not None:
-        lines += [line for line in advice_after(call.excinfo.value) if line not in lines]
+        advice = [*advice_after(call.excinfo.value), *advice_on_plugins(call.excinfo.value)]
+        lines += [line for line in advice if line not in lines]
+    lines += advice_on_marker(item)
     if PROPERTIES in item.stash:
         lines += advice_on_library(item.stash[PROPERTIES], report.longreprtext)
     text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(item.stash[_TRIAL].clues())]))

@@ -9,6 +9,7 @@ from typing import Any, TypedDict
 
 import pytest
 
+from bridge.testing.patches import unpatched_call
 from bridge.testing.pytest_settings import shape_of
 
 _CHOOSE_HSM = ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG", "HSMBRIDGE_ENDPOINT")
@@ -57,7 +58,10 @@ def _cloudhsm_marker(request: pytest.FixtureRequest) -> Iterator[None]:
     before = dict(os.environ)
 
     # A fixture before `aws_endpoint` may still write these files.
-    waits_for_files = "aws_endpoint" in request.fixturenames and shape_of(request).keys() & {"properties", "twin"}
+    waits_for_files = "aws_endpoint" in request.fixturenames and shape_of(request.config, request.node).keys() & {
+        "properties",
+        "twin",
+    }
     if not waits_for_files:
         give_marked_hsm(request)
     yield
@@ -87,6 +91,7 @@ def give_marked_hsm(request: pytest.FixtureRequest) -> None:
     request.getfixturevalue("_cloudhsm_of_test")
 
 
+@unpatched_call
 def _chooses_hsm(name: str, value: str) -> bool:
     """Return whether a project's variable leads to an HSM. Many projects set HOME only to isolate their tests."""
     from bridge.locate.default_hsm import default_hsm, platform_home
@@ -98,6 +103,20 @@ def _chooses_hsm(name: str, value: str) -> bool:
 
     home = platform_home()
     return home is not None and home.is_relative_to(value) and default_hsm().exists
+
+
+def advice_on_marker(item: pytest.Item) -> list[str]:
+    """Tell a failed test that the marker has chosen its HSM: nothing shows which HSM the test has meant."""
+    if _IS_ALONE not in item.stash:
+        return []
+
+    of_terminal = _of_terminal(item.config)
+    named = [f"that of {name}={of_terminal[name]}" for name in _CHOOSE_HSM[:2] if name in of_terminal]
+    replaced = named[0] if named else "any that HOME, XDG_DATA_HOME or hsmbridge's variables lead to"
+    return [
+        f"The marker cloudhsm has given this test a new HSM, in the place of {replaced}. "
+        "If the test needs that one, take the marker off it."
+    ]
 
 
 def project_variables(request: pytest.FixtureRequest) -> set[str]:

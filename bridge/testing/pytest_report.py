@@ -1,21 +1,30 @@
-"""The part of the pytest plugin that collects the observations of all tests, and writes the report."""
+"""The part of the pytest plugin that collects the results of all tests, and writes the report.
+
+Tests may run in other processes: a worker of pytest-xdist, a fork of pytest-forked, or a fork of a worker. Their
+results travel with pytest's own reports, so that a process that crashes loses only those of its last test.
+"""
 
 from __future__ import annotations
 
 import inspect
+import json
 import os
 import sys
+from collections.abc import Generator
 from contextlib import suppress
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from bridge.locate.runs import named_run
 from bridge.system import real_time
+from bridge.system.forks import on_fork
 from bridge.testing.fixture_options import HELP
-from bridge.testing.pytest_settings import (
-    configured,
-)
+from bridge.testing.patches import unpatched_call
+from bridge.testing.pytest_machine import close_machine, take_from_spare
+from bridge.testing.pytest_project import in_project
+from bridge.testing.pytest_settings import configured, given, uses_hsm
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
@@ -25,26 +34,46 @@ if TYPE_CHECKING:
     from bridge.testing.run_report import RunReport
 
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
-OBSERVED = pytest.StashKey[list[tuple[str, "Counter[Observation]"]]]()  # by test; set once one has used a fixture
-_RAN = pytest.StashKey[list[str]]()  # the tests whose own code has run, with or without a fixture
-_BEGAN = pytest.StashKey[float]()
-_CRASHED = pytest.StashKey[str]()
-_TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
-_FILE = pytest.StashKey[str]()  # the report's file, to which other programs add too
-_HAS_MARKED = pytest.StashKey[bool]()  # that file waits for this pytest
-_CODE = pytest.StashKey[list[str]]()  # the files that the workers have imported
-_PART: pytest.StashKey[RunReport] = pytest.StashKey()  # this process's part of that file
+_PHASES = ("setup", "call", "teardown")
+_SENT = "cloudhsm"  # the attribute of a report, and the key in a worker's output
+
+_HAS_MARKED = pytest.StashKey[bool]()  # the report's file waits for this pytest
+REPORTER: pytest.StashKey[Reporter] = pytest.StashKey()
+
+
+@dataclass
+class _Results:
+    """What tests have left for the report, in the types of JSON."""
+
+    observed: list[Any] = field(default_factory=list)  # a test's name and its observations; empty if none had an HSM
+    ran: list[str] = field(default_factory=list)  # the tests whose own code has run, with or without an HSM
+    twins: list[str] = field(default_factory=list)  # what was understood of each twin's files
+    code: list[str] = field(default_factory=list)  # the project's files that other processes have imported
+    crashed: list[str] = field(default_factory=list)  # the processes that may have lost findings
+
+    def clear(self) -> None:
+        """Forget all."""
+        vars(self).update(vars(_Results()))
+
+    def take(self) -> str:
+        """Return all as JSON, and forget it; empty if there is nothing."""
+        filled = {name: items for name, items in vars(self).items() if items}
+        self.clear()
+        return json.dumps(filled) if filled else ""
+
+    def add(self, taken: str) -> None:
+        """Add what another process has taken."""
+        for name, items in json.loads(taken or "{}").items():
+            vars(self)[name].extend(items)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """Keep an earlier pass from counting for this pytest, even if an error keeps it from starting."""
-    options = vars(early_config.known_args_namespace)
-    if named_run() or any(options.get(name) for name in _RUN_NO_TESTS):
+    if named_run() or any(given(early_config, name) for name in _RUN_NO_TESTS):
         return
 
-    files = options.get("cloudhsm_report") or [early_config.getini("cloudhsm_report")]
-    file = files[-1] or setting("HSMBRIDGE_REPORT")
+    file = configured(early_config, "report") or setting("HSMBRIDGE_REPORT")
     if file and os.path.isfile(os.path.expanduser(file)):
         from bridge.testing.run_report import STOPPED_PYTEST, RunReport
 
@@ -53,131 +82,177 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
-    """Find the report's file, before a test changes the variables or the current folder."""
-    session.config.stash[_BEGAN] = real_time.time()
-    file = configured(session.config, "report") or setting("HSMBRIDGE_REPORT")
-    session.config.stash[_FILE] = file
-    if file:
-        with suppress(OSError):  # it is reported at the end, when the file is written
-            session.config.stash[_FILE] = str(absolute_path(file))
+    """Begin to collect."""
+    reporter = session.config.stash[REPORTER] = Reporter(session.config)
+    session.config.pluginmanager.register(reporter)
 
 
-def own_part(config: pytest.Config) -> RunReport:
-    """Return this process's part of the run. The first call marks the run as unfinished, in case pytest is killed."""
-    from bridge.testing.run_report import PYTEST, RunReport
+class Reporter:
+    """A plugin of its own, because pytest gives some hooks no way to the configuration."""
 
-    if _PART not in config.stash:
-        rate = str(configured(config, "rate") or "")
-        config.stash[_PART] = RunReport(config.stash.get(_FILE, ""), rate, PYTEST, _own_files(config))
-    return config.stash[_PART]
+    def __init__(self, config: pytest.Config) -> None:
+        """Find the report's file, before a test changes the variables or the current folder."""
+        self._config = config
+        self._began = real_time.time()
+        self._process = os.getpid()
+        self._results = _Results()
+        self._item: pytest.Item | None = None
+        self._part: RunReport | None = None
+        on_fork(after_in_child=self._results.clear)  # the parent has them already
+
+        self._file = configured(config, "report") or setting("HSMBRIDGE_REPORT")
+        if self._file:
+            with suppress(OSError):  # it is reported at the end, when the file is written
+                self._file = str(absolute_path(self._file))
+
+    def _is_fork(self) -> bool:
+        return os.getpid() != self._process
+
+    def _is_worker(self) -> bool:
+        return hasattr(self._config, "workerinput")
+
+    def add_observations(self, item: pytest.Item, observations: Counter[Observation] | None = None) -> None:
+        """Add what a test's HSM has observed. Without observations, note that the test has begun to use one."""
+        from bridge.production.report_file import observations_as_json
+        from bridge.testing.run_report import of_test
+
+        placed = of_test(item.nodeid, observations or {})
+        self._results.observed.append((_name_of(item), observations_as_json(placed)))
+        self._mark_as_unfinished()
+
+    def add_run(self, item: pytest.Item) -> None:
+        """Note that a test's own code has run."""
+        if self._file:
+            self._results.ran.append(_name_of(item))
+
+    def add_twin(self, summary: str) -> None:
+        """Keep a twin's summary for the end of the run, because pytest shows logs only for tests that fail."""
+        if summary and summary not in self._results.twins:
+            self._results.twins.append(summary)
+
+    def _mark_as_unfinished(self) -> None:
+        """Write that into the file, in case pytest is killed."""
+        if self._part is None and self._results.observed and not (self._is_fork() or self._is_worker()):
+            self._part = self._new_part()
+
+    @unpatched_call
+    def _new_part(self) -> RunReport:
+        from bridge.testing.run_report import PYTEST, RunReport
+
+        with in_project(self._config):
+            return RunReport(self._file, str(configured(self._config, "rate") or ""), PYTEST, self._own_files())
+
+    def _own_files(self) -> list[str]:
+        """Return the files of the project that this process has imported."""
+        # Not `getattr`, which makes lazy modules load.
+        files = [str(inspect.getattr_static(module, "__file__", "")) for module in list(sys.modules.values())]
+        project = f"{self._config.rootpath}{os.sep}"
+        return [file for file in files if file.startswith(project) and "site-packages" not in file]
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        """Add what modules have done as they were imported."""
+        if session.items and not given(self._config, "collectonly"):
+            self._add_spare(session.items[0])
+
+    def _add_spare(self, item: pytest.Item) -> None:
+        if observations := take_from_spare(self._config):
+            self.add_observations(item, observations)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any]:
+        """Note the running test."""
+        self._item = item
+        yield
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
+        """Add what has happened outside the test's own HSM. A fork sends all with its last report."""
+        outcome = yield
+        if call.when != "teardown":
+            return
+
+        self._add_spare(item)
+        if self._is_fork():
+            close_machine(self._config)  # a fork ends without pytest's own clean-up
+            self._add_own_files()
+            setattr(outcome.get_result(), _SENT, self._results.take())
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Take the results of another process from its report. A worker sends its own with the next report."""
+        self._results.add(vars(report).pop(_SENT, ""))
+
+        # pytest-forked makes up such a report for a fork that has sent none.
+        if report.when not in _PHASES and self._item is not None and uses_hsm(self._item):
+            self._results.crashed.append(f"the process of {report.nodeid}")
+            self.add_observations(self._item)
+
+        self._mark_as_unfinished()
+        if self._is_worker() and not self._is_fork() and (results := self._results.take()):
+            setattr(report, _SENT, results)
+
+    @pytest.hookimpl(optionalhook=True)
+    def pytest_testnodedown(self, node: Any, error: object) -> None:
+        """Take the last results of a worker."""
+        self._results.add(getattr(node, "workeroutput", {}).pop(_SENT, ""))
+        if error:
+            self._results.crashed.append("a worker")
+
+    def _add_own_files(self) -> None:
+        if self._file:
+            self._results.code += self._own_files()
+
+    # After pytest's own, which tears down the fixtures of a test that has ended the run.
+    @pytest.hookimpl(trylast=True)
+    def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
+        """Write and print the report if a test used a fixture."""
+        self._add_own_files()
+        if self._is_worker():
+            vars(self._config)["workeroutput"][_SENT] = self._results.take()
+            return
+        if not self._results.observed and _HAS_MARKED not in self._config.stash:
+            return
+
+        stops = (pytest.ExitCode.INTERRUPTED, pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR)
+        text = self._publish(has_run_all=exitstatus not in stops and not session.shouldfail)
+
+        terminal = self._config.pluginmanager.get_plugin("terminalreporter")
+        if text and terminal:
+            terminal.write("\n")
+            terminal.section("hsmbridge")
+            terminal.write(text)
+
+    def _publish(self, *, has_run_all: bool) -> str:
+        """Write the report's file, and return the text for the terminal."""
+        from bridge.production.report_file import observations_from_json
+        from bridge.testing.pytest_remedies import SPELLING, for_pytest
+        from bridge.testing.run_report import STOPPED_PYTEST
+
+        results = self._results
+        part = self._part or self._new_part()
+        part.began = self._began
+        part.code.update(results.code)
+        if not has_run_all and not results.crashed:
+            part.runner = STOPPED_PYTEST
+
+        # A test on another cluster is another test: a pass in NON_FIPS mode says nothing about FIPS mode.
+        options = "".join(f" {name}={value}" for name in HELP if (value := configured(self._config, name)))
+        for test, observations in results.observed:
+            part.add_of_test(test + options, observations_from_json(observations))
+        part.tests_run.update(test + options for test in results.ran)
+
+        twins = for_pytest("".join(dict.fromkeys(results.twins)))
+        report = part.publish(is_finished=has_run_all and not results.crashed, spelling=SPELLING)
+        return _losses(results.crashed) + twins + report
 
 
-def _own_files(config: pytest.Config) -> list[str]:
-    """Return the files of the project that this process has imported."""
-    # Not `getattr`, which makes lazy modules load.
-    files = [str(inspect.getattr_static(module, "__file__", "")) for module in list(sys.modules.values())]
-    return [file for file in files if file.startswith(f"{config.rootpath}{os.sep}") and "site-packages" not in file]
+def _losses(crashed: list[str]) -> str:
+    if not crashed:
+        return ""
+    others = f" and {len(crashed) - 1:,} more" if len(crashed) > 1 else ""
+    return f"This report is incomplete: {crashed[0]}{others} crashed, so findings may have been lost.\n"
 
 
-def name_of(item: pytest.Item) -> str:
+def _name_of(item: pytest.Item) -> str:
     """Return a test's name in the report's file, which projects with equal names may share."""
     return f"{item.path}::{item.nodeid.partition('::')[2]}"
-
-
-def record_run(item: pytest.Item) -> None:
-    """Note that a test's own code has run."""
-    if item.config.stash.get(_FILE, ""):
-        recorded = item.config.stash.setdefault(_RAN, [])
-        recorded.append(name_of(item))
-        _send_to_controller(item.config, "cloudhsm_ran", recorded)
-
-
-def record_twin(config: pytest.Config, summary: str) -> None:
-    """Keep a twin's summary for the end of the run, because pytest shows logs only for tests that fail."""
-    recorded = config.stash.setdefault(_TWINS, [])
-    if summary not in recorded:
-        recorded.append(summary)
-    _send_to_controller(config, "cloudhsm_twins", recorded)
-
-
-def _send_to_controller(config: pytest.Config, name: str, value: object) -> None:
-    """Have a worker of pytest-xdist send a value when it ends. In other processes, do nothing."""
-    if hasattr(config, "workeroutput"):
-        config.workeroutput[name] = value
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_testnodedown(node: Any, error: object) -> None:
-    """Collect the observations from a pytest-xdist worker."""
-    if error:
-        node.config.stash[_CRASHED] = "This report is incomplete: a worker crashed, and its data is lost.\n"
-
-    output = getattr(node, "workeroutput", {})
-    twins = output.pop("cloudhsm_twins", [])
-    node.config.stash.setdefault(_TWINS, []).extend(twins)
-    node.config.stash.setdefault(_CODE, []).extend(output.pop("cloudhsm_code", []))
-    node.config.stash.setdefault(_RAN, []).extend(output.pop("cloudhsm_ran", []))
-    if "cloudhsm" in output:
-        from bridge.production.report_file import observations_from_json
-
-        observed = [(test, observations_from_json(sent)) for test, sent in output.pop("cloudhsm")]
-        node.config.stash.setdefault(OBSERVED, []).extend(observed)
-
-
-def _end_worker(config: pytest.Config, part: RunReport) -> None:
-    """Send a worker's observations to the controller, which writes them."""
-    from bridge.production.report_file import observations_as_json
-
-    if OBSERVED in config.stash:
-        observed = [(test, observations_as_json(observations)) for test, observations in config.stash[OBSERVED]]
-        _send_to_controller(config, "cloudhsm", observed)
-    part.publish(is_finished=OBSERVED in config.stash)
-    _send_to_controller(config, "cloudhsm_code", _own_files(config))
-
-
-def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
-    """Write and print the report if a test used a fixture."""
-    config = session.config
-    part = config.stash.get(_PART, None)
-    if hasattr(config, "workerinput"):
-        if part is not None:
-            _end_worker(config, part)
-        return
-    if OBSERVED not in config.stash and _HAS_MARKED not in config.stash:
-        return
-
-    from bridge.testing.pytest_remedies import SPELLING, for_pytest
-    from bridge.testing.run_report import STOPPED_PYTEST
-
-    is_cut_short = exitstatus in (
-        pytest.ExitCode.INTERRUPTED,
-        pytest.ExitCode.INTERNAL_ERROR,
-        pytest.ExitCode.USAGE_ERROR,
-    )
-    is_finished = not (is_cut_short or session.shouldfail or _CRASHED in config.stash)
-    part = own_part(config)
-    imported_by_workers = config.stash.setdefault(_CODE, [])
-    part.code.update(_own_files(config), imported_by_workers)
-    if not is_finished and _CRASHED not in config.stash:
-        part.runner = STOPPED_PYTEST
-    _add_tests(config, part)
-    text = part.publish(is_finished=is_finished, spelling=SPELLING)
-
-    twins = config.stash.setdefault(_TWINS, [])
-    text = for_pytest("".join(dict.fromkeys(twins))) + text
-    terminal = config.pluginmanager.get_plugin("terminalreporter")
-    if text and terminal:
-        terminal.write("\n")
-        terminal.section("hsmbridge")
-        terminal.write(config.stash.get(_CRASHED, "") + text)
-
-
-def _add_tests(config: pytest.Config, part: RunReport) -> None:
-    """Add the observations of all tests to the report, and say which tests have run."""
-    # A test on another cluster is another test: a pass in NON_FIPS mode says nothing about FIPS mode.
-    options = "".join(f" {name}={value}" for name in HELP if (value := configured(config, name)))
-
-    for test, observations in config.stash.get(OBSERVED, []):
-        part.add_of_test(test + options, observations)
-    part.began = config.stash[_BEGAN]
-    part.tests_run.update(test + options for test in config.stash.get(_RAN, []))

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from bridge.system.working_directory import in_folder
 from bridge.testing.fixture_options import HELP
 
 if TYPE_CHECKING:
@@ -34,12 +35,59 @@ POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not s
 # These would direct a test to the developer's own HSM.
 OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
+_FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})
+_IN_FILE = pytest.StashKey[dict[str, Any]]()
+
+
+def given(config: pytest.Config, name: str) -> Any:
+    """Return an option of the command line, also before pytest has read conftest.py; None if there is none."""
+    return getattr(config.option, name, None) or getattr(config.known_args_namespace, name, None)
+
+
+def in_file(config: pytest.Config, name: str) -> Any:
+    """Return a setting of pytest's own file as a text, or as a list if :data:`INI_TYPES` says so.
+
+    Raises:
+        pytest.UsageError: if its type in TOML makes no sense.
+    """
+    known = config.stash.setdefault(_IN_FILE, {})
+    if name not in known:
+        try:
+            known[name] = config.getini(f"cloudhsm_{name}")
+        except (TypeError, pytest.UsageError):
+            # Before 9.2, pytest takes only one type of TOML for a setting. It takes tables for none.
+            if config.inipath is None or config.inipath.suffix != ".toml":
+                raise
+            known[name] = _from_toml(config.inipath, name)
+    return known[name]
+
+
+def _from_toml(file: Path, name: str) -> Any:
+    import tomllib
+
+    content = tomllib.loads(file.read_text(encoding="utf-8"))
+    table = content.get("tool", {}).get("pytest", {}) | content.get("pytest", {})
+
+    match INI_TYPES.get(name), table.get(f"cloudhsm_{name}"):
+        case None, bool(value) | int(value) | float(value):
+            return str(value).lower()
+        case "paths", str(path):
+            return [file.parent / path]
+        case "linelist", str(text):
+            return [line.strip() for line in text.splitlines() if line.strip()]
+        case "linelist", dict(reasons) if all(isinstance(reason, str) for reason in reasons.values()):
+            return [f"{finding}={reason}" for finding, reason in reasons.items()]
+
+    takes = {"paths": "a path, or a list of paths", "linelist": 'a table such as { NAME = "REASON" }'}
+    wanted = takes.get(INI_TYPES.get(name, ""), "one value")
+    raise pytest.UsageError(f"hsmbridge: In {file}, cloudhsm_{name} takes {wanted}.")
+
 
 def configured(config: pytest.Config, name: str) -> Any:
     """Return the value of an option, or else that of the ini file."""
-    values = config.getoption(f"cloudhsm_{name}")
+    values = given(config, f"cloudhsm_{name}")
     if not values:
-        return config.getini(f"cloudhsm_{name}")
+        return in_file(config, name)
     if INI_TYPES.get(name) == "paths":
         return values
     return values[-1]
@@ -47,9 +95,9 @@ def configured(config: pytest.Config, name: str) -> Any:
 
 def properties_file(config: pytest.Config) -> Path | None:
     """Return the file hsmbridge.properties of all tests. A path in the ini file begins at that file."""
-    if named := config.getoption("cloudhsm_properties"):
+    if named := given(config, "cloudhsm_properties"):
         return config.invocation_params.dir / os.path.expanduser(str(named[-1]))
-    if named := config.getini("cloudhsm_properties"):
+    if named := in_file(config, "properties"):
         folder = config.inipath.parent if config.inipath else config.invocation_params.dir
         return folder / os.path.expanduser(str(named))
     return None
@@ -71,18 +119,48 @@ def require_class_path(config: pytest.Config) -> None:
             )
 
 
-def shape_of(request: pytest.FixtureRequest) -> Any:
+def uses_hsm(item: pytest.Item) -> bool:
+    """Return whether a test has the marker, or names a fixture of this plugin."""
+    return not _FIXTURES.isdisjoint(getattr(item, "fixturenames", ())) or bool(_markers(item))
+
+
+def _markers(item: pytest.Item | None) -> list[pytest.Mark]:
+    """Return a test's markers ``cloudhsm``, the nearest last."""
+    return list(item.iter_markers("cloudhsm"))[::-1] if item else []
+
+
+def shape_of(config: pytest.Config, item: pytest.Item | None) -> Any:
     """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
-    shape = {name: configured(request.config, name) for name in HELP}
-    shape["properties"] = properties_file(request.config)
-    for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
+    shape = {name: configured(config, name) for name in HELP}
+    shape["properties"] = properties_file(config)
+    for marker in _markers(item):
         if marker.args:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
         shape |= marker.kwargs
 
     if shape["properties"] and shape["as_aws"] in (None, ""):
         shape["as_aws"] = True  # as under JUnit
-    return {name: value for name, value in shape.items() if name not in POLICY and value not in (None, "", [])}
+    shape = {name: value for name, value in shape.items() if name not in POLICY and value not in (None, "", [])}
+
+    if "properties" in shape:
+        shape["properties"] = _found(config, shape["properties"])
+    if "twin" in shape:
+        twins = [shape["twin"]] if isinstance(shape["twin"], str | os.PathLike) else shape["twin"]
+        shape["twin"] = [_found(config, twin) for twin in twins]
+    return shape
+
+
+def _found(config: pytest.Config, name: str | os.PathLike[str]) -> Path:
+    """Return a path from the test's working directory if it exists there, or else from where pytest was started."""
+    path = Path(os.path.expanduser(name))
+    return path.absolute() if path.exists() else config.invocation_params.dir / path
+
+
+def reading_files(config: pytest.Config, item: pytest.Item | None) -> AbstractContextManager[None]:
+    """Let the paths in hsmbridge.properties begin where pytest was started, unless a test's marker names the file."""
+    if properties_file(config) is None or any("properties" in marker.kwargs for marker in _markers(item)):
+        return nullcontext()
+    return in_folder(config.invocation_params.dir)
 
 
 def production_of(shape: Any) -> str:
@@ -92,18 +170,20 @@ def production_of(shape: Any) -> str:
     return f"{os.path.realpath(shape['properties'])} {shape.get('twin')}"
 
 
-def policy_of(request: pytest.FixtureRequest) -> Policy:
+def policy_of(config: pytest.Config, item: pytest.Item | None) -> Policy:
     """Return what fails a test, and what it declares."""
     from bridge.engine.errors import HsmError
     from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
     from bridge.testing.checks import require_passable
     from bridge.testing.pytest_findings import Policy
 
+    shape = shape_of(config, item)
     try:
-        policy = Policy(request.config, shape_of(request).get("properties"))
-        for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
+        with reading_files(config, item):
+            policy = Policy(config, shape.get("properties"))
+        for marker in _markers(item):
             policy.apply_marker(marker.kwargs)
-        strictness = strictness_of(str(shape_of(request).get("as_aws", "")))
+        strictness = strictness_of(str(shape.get("as_aws", "")))
         require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
     except HsmError as error:
         raise pytest.fail.Exception(error.message, pytrace=False) from None

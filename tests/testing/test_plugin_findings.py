@@ -338,3 +338,18 @@ def test_a_run_that_cannot_start_is_unfinished(machine, tmp_path, options, stays
     command = [sys.executable, "-m", "pytest", "-p", "no:hypothesispytest", "--cloudhsm-report=report.json", *options]
     subprocess.run(command, cwd=tmp_path, env=machine.environment, capture_output=True)
     assert json.loads((tmp_path / "report.json").read_text())["verdict"] == ("passes" if stays else "unfinished")
+
+
+def test_a_worker_that_crashes_loses_no_finding_of_its_earlier_tests(machine, tmp_path):
+    tests = f"import os\n{DOUBT}\ndef test_crashes():\n    os._exit(1)"
+
+    output = run(machine, tmp_path, tests, "-n1", "--cloudhsm-report=report.json")
+
+    assert "This report is incomplete: a worker crashed" in output
+    assert "at test_it.py::test_doubt" in output
+    assert json.loads((tmp_path / "report.json").read_text())["verdict"] == "unfinished"
+
+
+def test_a_test_that_ends_the_run_keeps_its_findings(machine, tmp_path):
+    tests = f"import pytest\n{DOUBT}    pytest.exit('enough', 0)"
+    assert "at test_it.py::test_doubt" in run(machine, tmp_path, tests)

@@ -169,3 +169,38 @@ def test_the_marker_alone_gives_an_hsm_unless_the_project_has_chosen_one(machine
     assert "FAILED test_it.py::test_is_judged - Failed: This would fail" in output
     assert "with a variable, as for test_it.py::test_own_home_in_a_wider_scope." in output
     assert "carols-password" not in output
+
+
+EXPECTS_ANOTHER = """
+import pytest
+
+from bridge.store import default_home
+
+
+@pytest.mark.cloudhsm
+def test_marked():
+    assert default_home().name == "nowhere"
+
+
+@pytest.mark.cloudhsm
+def test_with_the_fixture(cloudhsm):
+    assert default_home().name == "nowhere"
+
+
+def test_without_the_marker():
+    assert default_home().name == "nowhere"
+"""
+
+
+def test_a_failure_says_that_the_marker_has_replaced_the_home_of_the_job(machine, tmp_path):
+    output = run(machine, tmp_path, EXPECTS_ANOTHER)
+
+    assert " 2 failed, 1 passed in " in output
+    hint = f"a new HSM, in the place of that of HSMBRIDGE_HOME={tmp_path / 'nowhere'}. If the test needs that one, take"
+    assert output.count(hint) == 1
+
+
+def test_it_says_so_to_a_test_that_moves_its_home_folder(machine, tmp_path):
+    for name in ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG"):
+        del machine.environment[name]
+    assert "a new HSM, in the place of any that HOME, XDG_DATA_HOME or " in run(machine, tmp_path, EXPECTS_ANOTHER)

@@ -124,9 +124,9 @@ def test_the_library_works_where_the_temporary_folder_is_mounted_noexec(machine,
 )
 def test_without_a_library_a_test_that_misses_it_is_told_why(machine, tmp_path, line, explained):
     (tmp_path / "hsmbridge.properties").write_text(f"key.receipts = ec secp256r1\n{line}")
-    (tmp_path / "conftest.py").write_text(WITHOUT_LIBRARY)
+    (tmp_path / "without_library.py").write_text(WITHOUT_LIBRARY)
 
-    output = run(machine, tmp_path, MISSING_THE_LIBRARY, NAMED, "--tb=short")
+    output = run(machine, tmp_path, MISSING_THE_LIBRARY, NAMED, "--tb=short", "-p", "without_library")
 
     assert "2 failed, 1 passed" in output
     assert output.count("installed without a C compiler") == explained

@@ -1,0 +1,164 @@
+"""The part of the pytest plugin that lets modules and fixtures of a wider scope load the PKCS#11 library.
+
+They run before a test's HSM exists. If hsmbridge.properties asks for the library, a spare HSM with the same users and
+keys stands by for them, and the variables name the machine's files.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Generator, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import pytest
+
+from bridge.testing.patches import unpatched, unpatched_call
+from bridge.testing.pytest_project import in_project
+from bridge.testing.pytest_settings import (
+    given,
+    policy_of,
+    properties_file,
+    reading_files,
+    shape_of,
+    uses_hsm,
+)
+
+if TYPE_CHECKING:
+    from collections import Counter
+
+    from bridge.engine.findings.observations import Observation
+    from bridge.testing.machine import Machine
+    from bridge.testing.pytest_findings import Policy
+
+_COLLECT_NOTHING = ("help", "version", "markers", "cacheshow")
+
+
+class _Spare(NamedTuple):
+    """What the spare HSM was made from."""
+
+    shape: Any
+    properties: object
+    policy: Policy
+
+
+_MACHINE: pytest.StashKey[Machine] = pytest.StashKey()
+_SPARE = pytest.StashKey[_Spare]()
+_WHILE_COLLECTING = pytest.StashKey[ExitStack]()
+
+
+def machine_of(config: pytest.Config) -> Machine:
+    """Return the machine of this run."""
+    from bridge.testing.machine import Machine
+
+    if _MACHINE not in config.stash:
+        config.stash[_MACHINE] = Machine(lambda: in_project(config))
+        config.add_cleanup(lambda: close_machine(config))
+    return config.stash[_MACHINE]
+
+
+@unpatched_call
+def close_machine(config: pytest.Config) -> None:
+    """Remove what this process has made of the machine."""
+    if _MACHINE in config.stash:
+        config.stash[_MACHINE].close()
+        del config.stash[_MACHINE]
+
+
+@unpatched_call
+def take_from_spare(config: pytest.Config) -> Counter[Observation] | None:
+    """Return what the spare HSM has observed since the last call, with its declarations; None if there is none."""
+    machine = config.stash.get(_MACHINE, None)
+    if machine is None or machine.spare is None:
+        return None
+
+    from bridge.testing.run_report import observations_in
+
+    observations = observations_in(machine.spare.home, take=True)
+    if _SPARE in config.stash:
+        return config.stash[_SPARE].policy.declarations.applied_to(observations)
+    return observations
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Stand by from now on, because conftest.py may import the module that loads the library."""
+    if properties_file(early_config) is None or any(given(early_config, name) for name in _COLLECT_NOTHING):
+        return
+
+    while_collecting = early_config.stash[_WHILE_COLLECTING] = ExitStack()
+    while_collecting.enter_context(_standing_by(early_config, None))
+    early_config.add_cleanup(while_collecting.close)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """The controller of pytest-xdist runs no test, and its workers must not inherit the variables."""
+    if session.config.pluginmanager.has_plugin("dsession"):
+        pytest_collection_finish(session)
+        close_machine(session.config)
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Leave a test that takes no HSM the variables and the files that it would have without hsmbridge."""
+    session.config.stash.get(_WHILE_COLLECTING, ExitStack()).close()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any]:
+    """Stand by for the fixtures of wider scopes."""
+    with ExitStack() as stack:
+        if uses_hsm(item):
+            stack.enter_context(_standing_by(item.config, item))
+        yield
+
+
+@contextmanager
+def _standing_by(config: pytest.Config, item: pytest.Item | None) -> Iterator[None]:
+    """Stand by with an HSM like that of a test, or without a test like that of the settings."""
+    with unpatched():
+        variables = _spare_variables(config, item)
+
+    with pytest.MonkeyPatch.context() as environment:
+        for name, value in variables.items():
+            environment.setenv(name, value)
+        yield
+
+    if _MACHINE in config.stash:
+        unpatched_call(config.stash[_MACHINE].leave_chosen_paths)()
+
+
+def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[str, str]:
+    """Prepare the spare HSM and its files, and return the variables to set; none if no line asks for the library."""
+    from bridge.client.machine_files import variables_of
+    from bridge.engine.errors import HsmError
+    from bridge.properties.reading import read_properties
+    from bridge.store.home.accepted_findings import set_accepted
+
+    # A fixture may still write the file. If the mistake stays, the test's own HSM reports it.
+    mistakes = (HsmError, OSError, TypeError, ValueError, pytest.UsageError, pytest.fail.Exception)
+    with suppress(*mistakes), reading_files(config, item):
+        shape = shape_of(config, item)
+        properties = read_properties(shape.get("properties"))
+        if not properties.names_pkcs11:
+            return {}
+
+        machine = machine_of(config)
+        spare = machine.spare
+        last = config.stash.get(_SPARE, None)
+        if spare is None or last is None or (last.shape, last.properties) != (shape, properties):
+            spare = machine.replace_spare(**shape)
+
+        policy = policy_of(config, item)
+        config.stash[_SPARE] = _Spare(shape, properties, policy)
+        set_accepted(spare.home, policy.declarations.accepted)
+
+        files = machine.files(spare, lambda: machine.library(spare), at_chosen_paths=not _has_workers(config))
+        # A job may have its own files, as from `hsmbridge init`.
+        return {name: path for name, path in variables_of(files).items() if not os.environ.get(name)}
+    return {}
+
+
+def _has_workers(config: pytest.Config) -> bool:
+    """Return whether pytest-xdist runs this in several processes, which cannot share a chosen path."""
+    return "PYTEST_XDIST_WORKER" in os.environ or bool(given(config, "numprocesses") or given(config, "tx"))

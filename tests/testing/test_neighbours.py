@@ -1,0 +1,190 @@
+"""The plugin beside the plugins that projects use, alone and together. The folder neighbours has the project.
+
+A test of that project whose name begins with ``test_fails`` must fail, and every other must pass.
+"""
+
+import json
+import re
+import shutil
+import site
+import subprocess
+import sys
+import sysconfig
+import tomllib
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from support.examples.projects import exclusive
+from support.paths import ROOT
+from testing.pytest_runs import run
+
+pytestmark = pytest.mark.builds
+
+PROJECT = Path(__file__).with_name("neighbours")
+FROZEN = 'monkeypatch.setattr("botocore.auth.get_current_datetime", aws_endpoint.now)'
+
+# By file: the names of its plugins, and what its failures say.
+NEIGHBOURS = {
+    "freezegun": (["freezer"], [FROZEN]),
+    "time_machine": (["time_machine"], [FROZEN]),
+    "socket": (["socket"], ["--allow-hosts=127.0.0.1"]),
+    "pyfakefs": (["fakefs"], ["(ecdsa-p1363)", "fs.add_real_file", "Call fs.pause()", "use boto3 between fs.pause()"]),
+    "moto": ([], ['"mock_credentials": False']),
+    "asyncio": (["asyncio"], []),
+    "timeout": (["timeout"], ["Timeout"]),
+    "rerunfailures": (["rerunfailures"], ["earlier tries count too"]),
+    "randomly": (["randomly"], []),
+    "pykcs11": ([], []),
+}
+
+CRASH = """
+import os
+
+import pytest
+
+
+@pytest.mark.xfail
+def test_crashes(cloudhsm):
+    cloudhsm.close()
+    os._exit(1)
+"""
+
+AFTER_A_JVM = """
+import pytest
+
+
+def test_starts_it(cloudhsm_provider):
+    pass
+
+
+@pytest.mark.forked
+def test_forked(cloudhsm_provider):
+    pass
+"""
+
+
+@pytest.fixture(scope="module")
+def python() -> Path:
+    """The Python of an environment that has the packages of this one, and the neighbours. It is kept between runs."""
+    folder = ROOT / "build/neighbours"
+    requirements = tomllib.loads((ROOT / "pyproject.toml").read_text())["dependency-groups"]["neighbours"]
+    with exclusive(folder):
+        subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
+        packages = Path(sysconfig.get_path("purelib", "venv", {"base": folder}))
+        (packages / "own.pth").write_text(f"import site; site.addsitedir({site.getsitepackages()[0]!r})\n")
+        subprocess.run([folder / "bin/python", "-m", "pip", "install", "--quiet", *requirements], check=True)
+    return folder / "bin/python"
+
+
+@pytest.fixture(scope="module")
+def older_pytest(python) -> Path:
+    """A folder for PYTHONPATH with pytest 9.1. With 9.2, pytest-forked 1.7.5 fails every test, even without an HSM."""
+    folder = ROOT / "build/neighbours/older-pytest"
+    with exclusive(folder):
+        if not (folder / "pytest").exists():
+            install = [python, "-m", "pip", "install", "--quiet", "--no-deps", "--target", folder, "pytest~=9.1.0"]
+            subprocess.run(install, check=True)
+    return folder
+
+
+@pytest.fixture
+def forked(machine, older_pytest):
+    """The options that load pytest-forked and pytest-xdist alone."""
+    machine.environment["PYTHONPATH"] = str(older_pytest)
+    return only(machine, "pytest_forked", "xdist")
+
+
+@pytest.fixture
+def failures_with(machine, tmp_path, python):
+    """Run some files of the project, and then its last tests; return the texts of the failures."""
+
+    def run_project(names, *options):
+        for name in ("application.py", "hsmbridge.properties"):
+            shutil.copy(PROJECT / name, tmp_path)
+        for name in names:
+            shutil.copy(PROJECT / f"with_{name}.py", tmp_path / f"test_before_{name}.py")
+        ini = "[pytest]\ncloudhsm_properties = hsmbridge.properties\nasyncio_default_fixture_loop_scope = function"
+        (tmp_path / "pytest.ini").write_text(ini)
+
+        files = ["--junitxml=junit.xml", "--cloudhsm-report=report.json"]
+        output = run(machine, tmp_path, (PROJECT / "afterwards.py").read_text(), *files, *options, python=python)
+
+        tests = re.findall(r"^(?:async )?def (test_\w+)", "".join(map(Path.read_text, tmp_path.glob("test_*"))), re.M)
+        cases = list(ElementTree.parse(tmp_path / "junit.xml").iter("testcase"))  # noqa: S314 - pytest's own
+        failed = [case for case in cases if case.find("failure") is not None]
+        assert {case.get("name").partition("[")[0] for case in cases} == set(tests), output
+        assert sorted(case.get("name") for case in failed) == sorted(filter(is_meant_to_fail, tests)), output
+        assert not re.search(r"\d+ (error|skipped)|report is incomplete", output), output
+
+        assert "at test_it.py::test_has_a_finding" in output
+        assert json.loads((tmp_path / "report.json").read_text())["verdict"] == "fails"
+        return "".join(case.find("failure").text for case in failed)
+
+    return run_project
+
+
+def is_meant_to_fail(name):
+    return name.startswith("test_fails")
+
+
+def only(machine, *plugins):
+    """Return the options that load no other plugins."""
+    machine.environment["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
+    return [f"-p{plugin}" for plugin in ("hsmbridge", *plugins)]
+
+
+@pytest.mark.parametrize("name", NEIGHBOURS)
+def test_each_works_or_names_its_option_and_leaves_a_sound_hsm(machine, failures_with, name):
+    plugins, advice = NEIGHBOURS[name]
+    failures = failures_with([name], *only(machine, *plugins))
+    assert [text for text in advice if text not in failures] == []
+
+
+@pytest.mark.parametrize(
+    ("plugin", "options"),
+    [("xdist", ["-n2"]), ("pytest_cov", ["--cov=application", "--cov-fail-under=100"])],
+)
+def test_a_plugin_that_tests_do_not_see_needs_no_option(machine, failures_with, plugin, options):
+    assert failures_with([], *only(machine, plugin), *options) == ""
+
+
+@pytest.mark.parametrize("workers", ["0", "2"])
+def test_no_finding_is_lost_in_a_fork(failures_with, forked, workers):
+    assert failures_with([], *forked, "--forked", "-n", workers) == ""
+
+
+def test_a_fork_removes_the_machine_that_it_has_made(machine, tmp_path, python, forked):
+    tests = "def test_it(cloudhsm):\n    assert cloudhsm.pkcs11_library.exists()"
+    assert " 1 passed in " in run(machine, tmp_path, tests, *forked, "--forked", python=python)
+
+
+def test_an_older_pytest_takes_the_types_of_toml_too(machine, tmp_path, python, forked):
+    (tmp_path / "pytest.toml").write_text("[pytest]\ncloudhsm_hsms = 3")
+    tests = "def test_it(cloudhsm):\n    assert len(cloudhsm.session.hsms()) == 3"
+    assert " 1 passed in " in run(machine, tmp_path, tests, *forked, python=python)
+
+
+@pytest.mark.parametrize("workers", ["0", "2"])
+def test_all_work_together(failures_with, workers):
+    options = ["-n", workers, "-p", "randomly", "-p", "no:pytest_forked", "--randomly-seed=116", "--cov=application"]
+    failures = failures_with(NEIGHBOURS, *options, "--timeout=600", "--allow-hosts=127.0.0.1")
+    assert [text for _, advice in NEIGHBOURS.values() for text in advice if text not in failures] == []
+
+
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_a_fork_that_crashes_leaves_the_report_incomplete(machine, tmp_path, python, forked, workers):
+    options = [*forked, "--forked", "-n", workers, "-Wignore"]
+
+    output = run(machine, tmp_path, CRASH, *options, "--cloudhsm-report=report.json", python=python)
+
+    assert " 1 xfailed in " in output
+    assert "This report is incomplete: the process of test_it.py::test_crashes crashed" in output
+    assert json.loads((tmp_path / "report.json").read_text())["verdict"] == "unfinished"
+
+
+def test_a_fork_after_a_jvm_names_the_option(machine, tmp_path, python, forked):
+    output = run(machine, tmp_path, AFTER_A_JVM, *forked, python=python)
+    assert " 1 passed, " in output
+    assert "pass --forked so that all tests are forked" in output
