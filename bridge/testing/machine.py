@@ -11,6 +11,7 @@ import os
 import secrets
 import shutil
 import tempfile
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
 from pathlib import Path
@@ -18,11 +19,15 @@ from typing import TYPE_CHECKING, Any
 
 from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, read_options
 from bridge.client.tree import COMPONENTS
+from bridge.engine.findings.observations import Observation
 from bridge.engine.fork_safety import Locking, lazy_property, renew_locks_in_forks
 from bridge.installation import require_unix
+from bridge.server.home_lock import LOCK
 from bridge.store.disk.private_files import make_folder, replace_file
 from bridge.testing.client_files import has_library, with_plain_path
 from bridge.testing.hsm import TemporaryHsm
+from bridge.testing.patches import unpatched_call
+from bridge.testing.run_report import observations_in
 from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.twin.chosen_paths import ChosenPaths
 from bridge.typing_override import override
@@ -94,6 +99,13 @@ class Machine(Locking):
         if old is not None:
             old.close()
         return self.spare
+
+    @unpatched_call
+    def take_from_spare(self) -> Counter[Observation]:
+        """Return what the spare HSM has observed since the last call."""
+        if self.spare is None or not (self.spare.home / LOCK).exists():  # no daemon has served it yet
+            return Counter()
+        return observations_in(self.spare.home, take=True)
 
     def endpoint(self, hsm: TemporaryHsm) -> Endpoint:
         """Serve the connected HSM now, and return its address; see :meth:`DaemonProcess.serve` for errors."""
@@ -175,7 +187,7 @@ class Machine(Locking):
         files = {}
         for name, original in certificate_files(hsm.home).items():
             files[name] = self._for_files / original.name
-            replace_file(files[name], original.read_bytes())
+            _copy_if_different(original, files[name])
 
         # The library needs a further process and a daemon, which would slow every test down.
         if hsm.properties.names_pkcs11 and has_library():
@@ -198,3 +210,9 @@ class Machine(Locking):
         """End and remove all that this process has made."""
         with self._made:
             self.leave_chosen_paths()
+
+
+def _copy_if_different(original: Path, copy: Path) -> None:
+    content = original.read_bytes()
+    if not copy.is_file() or copy.read_bytes() != content:
+        replace_file(copy, content)

@@ -94,11 +94,12 @@ def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
         reset(), report(), drill(...), fault(...): see ``bridge.testing.hsm.TemporaryHsm``.
 
     Read the address or the library before you start a program. The first read restarts the daemon, which ends
-    programs' session keys. The daemon ends with the test, even if pytest is killed. pytest-xdist works.
+    programs' session keys. The daemon ends with the test, even if pytest is killed. A library that stays loaded reaches
+    the HSM of each later test: its sessions stay open and logged in, but the keys of earlier tests are gone.
 
     With hsmbridge.properties, the HSM has that file's users and keys, and variables such as HSMBRIDGE_KEYSTORE name its
-    files. The library is among them only if a line has ``pkcs11`` in its key, because it takes a process for each
-    test. In pytest's own process, load it by its variable, and not from a path in hsmbridge.properties.
+    files. The library is among them only if a line has ``pkcs11`` in its key, because it takes a daemon for each test.
+    Modules and fixtures of a wider scope then have the variables too, and reach a spare HSM between tests.
 
     The marker ``cloudhsm`` alone also gives an HSM, unless the test, a fixture or conftest.py sets HSMBRIDGE_HOME.
     That home then applies, needs its own login variables, and is not judged. A home under your own XDG_DATA_HOME or

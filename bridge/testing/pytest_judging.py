@@ -114,6 +114,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     is_end_of_call = call.when == "call" and not item.stash.get(_IN_CALL, False)
     if is_end_of_call and not _has_given_up(report, call):
         item.config.stash[REPORTER].add_run(item)
+    if call.when == "teardown":
+        item.config.stash[REPORTER].end_test(item, report)
     if _TRIAL not in item.stash:
         return
 

@@ -17,8 +17,8 @@ from bridge.testing.patches import unpatched, unpatched_call
 from bridge.testing.pytest_project import in_project
 from bridge.testing.pytest_settings import (
     given,
+    has_file,
     policy_of,
-    properties_file,
     reading_files,
     shape_of,
     uses_hsm,
@@ -65,16 +65,13 @@ def close_machine(config: pytest.Config) -> None:
         del config.stash[_MACHINE]
 
 
-@unpatched_call
 def take_from_spare(config: pytest.Config) -> Counter[Observation] | None:
     """Return what the spare HSM has observed since the last call, with its declarations; None if there is none."""
     machine = config.stash.get(_MACHINE, None)
     if machine is None or machine.spare is None:
         return None
 
-    from bridge.testing.run_report import observations_in
-
-    observations = observations_in(machine.spare.home, take=True)
+    observations = machine.take_from_spare()
     if _SPARE in config.stash:
         return config.stash[_SPARE].policy.declarations.applied_to(observations)
     return observations
@@ -83,7 +80,7 @@ def take_from_spare(config: pytest.Config) -> Counter[Observation] | None:
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """Stand by from now on, because conftest.py may import the module that loads the library."""
-    if properties_file(early_config) is None or any(given(early_config, name) for name in _COLLECT_NOTHING):
+    if not has_file(early_config, None) or any(given(early_config, name) for name in _COLLECT_NOTHING):
         return
 
     while_collecting = early_config.stash[_WHILE_COLLECTING] = ExitStack()
@@ -95,22 +92,29 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 def pytest_sessionstart(session: pytest.Session) -> None:
     """The controller of pytest-xdist runs no test, and its workers must not inherit the variables."""
     if session.config.pluginmanager.has_plugin("dsession"):
-        pytest_collection_finish(session)
+        session.config.stash.get(_WHILE_COLLECTING, ExitStack()).close()
         close_machine(session.config)
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Leave a test that takes no HSM the variables and the files that it would have without hsmbridge."""
     session.config.stash.get(_WHILE_COLLECTING, ExitStack()).close()
+    if any(map(uses_hsm, session.items)):
+        session.config.pluginmanager.register(_WiderFixtures())
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any]:
-    """Stand by for the fixtures of wider scopes."""
-    with ExitStack() as stack:
-        if uses_hsm(item):
-            stack.enter_context(_standing_by(item.config, item))
-        yield
+class _WiderFixtures:
+    """A plugin of its own, so that a project without an HSM does not pay for the hook."""
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any]:
+        """Stand by for the fixtures of wider scopes."""
+        if not (uses_hsm(item) and has_file(item.config, item)):
+            yield
+            return
+
+        with _standing_by(item.config, item):
+            yield
 
 
 @contextmanager

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 import pytest
 
 from bridge.system.working_directory import in_folder, working_directory
+from bridge.testing.pytest_settings import uses_hsm
 
 _FOR_JVM = ("JAVA_HOME", "PATH", "LANG", "LC_ALL", "LC_CTYPE")
 
@@ -31,25 +32,30 @@ def _present() -> _Surroundings:
     return _Surroundings(dict(os.environ), working_directory(), tempfile.tempdir)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtestloop(session: pytest.Session) -> None:
+def pytest_collection_finish(session: pytest.Session) -> None:
     """Note what the terminal, the ini file and all conftest.py have set."""
-    session.config.stash[_OF_PROJECT] = _present()
+    if any(map(uses_hsm, session.items)):
+        session.config.stash[_OF_PROJECT] = _present()
+        session.config.pluginmanager.register(_SessionFixtures())
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any]:
-    """Add the changes of a fixture that lasts as long as the run."""
-    stash = request.config.stash
-    if fixturedef.scope != "session" or _OF_PROJECT not in stash:
+class _SessionFixtures:
+    """A plugin of its own, so that a project without an HSM does not pay for the hook."""
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any]:
+        """Add the changes of a fixture that lasts as long as the run."""
+        if fixturedef.scope != "session":
+            yield
+            return
+
+        before = _present()
         yield
-        return
+        stash = request.config.stash
+        stash[_OF_PROJECT] = _with_changes(stash[_OF_PROJECT], before, _present())
 
-    before = _present()
-    yield
-    after = _present()
 
-    project = stash[_OF_PROJECT]
+def _with_changes(project: _Surroundings, before: _Surroundings, after: _Surroundings) -> _Surroundings:
     removed = before.variables.keys() - after.variables.keys()
     variables = {name: value for name, value in project.variables.items() if name not in removed}
     variables.update(after.variables.items() - before.variables.items())
@@ -59,7 +65,7 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
         project = project._replace(folder=after.folder)
     if after.temporary_folder != before.temporary_folder:
         project = project._replace(temporary_folder=after.temporary_folder)
-    stash[_OF_PROJECT] = project
+    return project
 
 
 @contextmanager

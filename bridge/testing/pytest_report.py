@@ -10,7 +10,7 @@ import inspect
 import json
 import os
 import sys
-from collections.abc import Generator
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -96,7 +96,7 @@ class Reporter:
         self._began = real_time.time()
         self._process = os.getpid()
         self._results = _Results()
-        self._item: pytest.Item | None = None
+        self._items: Sequence[pytest.Item] = ()
         self._part: RunReport | None = None
         on_fork(after_in_child=self._results.clear)  # the parent has them already
 
@@ -151,6 +151,7 @@ class Reporter:
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         """Add what modules have done as they were imported."""
+        self._items = session.items
         if session.items and not given(self._config, "collectonly"):
             self._add_spare(session.items[0])
 
@@ -158,38 +159,33 @@ class Reporter:
         if observations := take_from_spare(self._config):
             self.add_observations(item, observations)
 
-    @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any]:
-        """Note the running test."""
-        self._item = item
-        yield
-
-    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
-        """Add what has happened outside the test's own HSM. A fork sends all with its last report."""
-        outcome = yield
-        if call.when != "teardown":
-            return
-
+    def end_test(self, item: pytest.Item, report: pytest.TestReport) -> None:
+        """Add what has happened outside the test's own HSM. A fork sends all with the report of the teardown."""
         self._add_spare(item)
         if self._is_fork():
             close_machine(self._config)  # a fork ends without pytest's own clean-up
             self._add_own_files()
-            setattr(outcome.get_result(), _SENT, self._results.take())
+            setattr(report, _SENT, self._results.take())
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Take the results of another process from its report. A worker sends its own with the next report."""
-        self._results.add(vars(report).pop(_SENT, ""))
+        if sent := vars(report).pop(_SENT, ""):
+            self._results.add(sent)
+            self._mark_as_unfinished()
 
         # pytest-forked makes up such a report for a fork that has sent none.
-        if report.when not in _PHASES and self._item is not None and uses_hsm(self._item):
-            self._results.crashed.append(f"the process of {report.nodeid}")
-            self.add_observations(self._item)
+        if report.when not in _PHASES:
+            self._add_crash(report.nodeid)
 
-        self._mark_as_unfinished()
         if self._is_worker() and not self._is_fork() and (results := self._results.take()):
             setattr(report, _SENT, results)
+
+    def _add_crash(self, test: str) -> None:
+        for item in self._items:
+            if item.nodeid == test and uses_hsm(item):
+                self._results.crashed.append(f"the process of {test}")
+                self.add_observations(item)
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_testnodedown(self, node: Any, error: object) -> None:

@@ -156,9 +156,18 @@ def _found(config: pytest.Config, name: str | os.PathLike[str]) -> Path:
     return path.absolute() if path.exists() else config.invocation_params.dir / path
 
 
+def _has_own_file(item: pytest.Item | None) -> bool:
+    return any("properties" in marker.kwargs for marker in _markers(item))
+
+
+def has_file(config: pytest.Config, item: pytest.Item | None) -> bool:
+    """Return whether a setting or a test's marker names hsmbridge.properties."""
+    return bool(configured(config, "properties")) or _has_own_file(item)
+
+
 def reading_files(config: pytest.Config, item: pytest.Item | None) -> AbstractContextManager[None]:
     """Let the paths in hsmbridge.properties begin where pytest was started, unless a test's marker names the file."""
-    if properties_file(config) is None or any("properties" in marker.kwargs for marker in _markers(item)):
+    if not configured(config, "properties") or _has_own_file(item):
         return nullcontext()
     return in_folder(config.invocation_params.dir)
 

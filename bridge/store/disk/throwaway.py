@@ -48,7 +48,7 @@ def is_abandoned(path: Path) -> bool:
         return False
 
     try:
-        descriptor = open_file(folder / MARK, os.O_RDONLY)
+        descriptor = open_file(Path(folder, MARK), os.O_RDONLY)
     except OSError:  # it has just been removed, or this process has too many open files to tell
         return False
 
@@ -58,11 +58,12 @@ def is_abandoned(path: Path) -> bool:
         os.close(descriptor)
 
 
-def _marked_folder(path: Path) -> Path | None:
+def _marked_folder(path: Path) -> str | None:
     for length, name in enumerate(path.parts, 1):
         if name.startswith(PREFIX):
-            folder = Path(*path.parts[:length])
-            with suppress(OSError):
-                if (folder / MARK).read_bytes() == os.fsencode(folder):
+            # Not pathlib, which takes three times as long: each file of a test's HSM is looked up here.
+            folder = os.path.join(*path.parts[:length])
+            with suppress(OSError), open(os.path.join(folder, MARK), "rb", buffering=0) as mark:
+                if mark.read() == os.fsencode(folder):
                     return folder
     return None
