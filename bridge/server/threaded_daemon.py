@@ -95,13 +95,9 @@ class ThreadedDaemon(Keeper):
         self._end_orders()
         self._thread.join()
 
-    def is_running(self) -> bool:
-        """Return False once it has ended."""
-        return self._thread.is_alive()
-
     def wait(self) -> None:
         """Wait until it has ended."""
-        while self.is_running():
+        while self._thread.is_alive():
             # On Windows, Ctrl-C does not interrupt this call.
             self._thread.join(_INTERRUPT_SECONDS)
 

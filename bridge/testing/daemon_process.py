@@ -6,16 +6,19 @@ Requests and answers are lines of JSON on the standard streams.
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import select
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
+from queue import SimpleQueue
 from typing import Any
 
 from bridge.cluster import VARIABLE
@@ -25,7 +28,10 @@ from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import ThreadedDaemon, prepare_process
 from bridge.store.disk.layout import CUSTOMER_CA
 from bridge.store.disk.throwaway import is_abandoned
+from bridge.system.closing import close_on_error
 from bridge.system.process_privacy import forget_secrets, hide_variables
+from bridge.system.sockets import wakeup_pair
+from bridge.system.working_directory import working_directory
 from bridge.testing.network_access import CERTIFICATES, HOST, Endpoint, require_certificates, serve_in_threads
 from bridge.text import setting
 
@@ -40,19 +46,29 @@ class DaemonProcess:
     """
 
     def __init__(self, folder: Path) -> None:
-        """Start it in a temporary folder, without an HSM.
+        """Start it in a temporary folder, without an HSM. It gets the present variables and working directory.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if it does not start.
         """
+        self.endpoint = Endpoint(HOST, 0, folder / CERTIFICATES / CUSTOMER_CA)
+        self._folder = folder
+        self._variables = dict(os.environ)
+        self._working_directory = working_directory()
+        self._child = self._start()
+        with close_on_error(self):
+            self._exchange("", at_once=False)
+
+    def _start(self) -> subprocess.Popen[bytes]:
         # Not a fork of this process, which may host a JVM.
-        command = [*own_command(__name__), str(folder)]
-        self._child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        try:
-            self.endpoint = Endpoint(HOST, self._ask("")["port"], folder / CERTIFICATES / CUSTOMER_CA)
-        except BaseException:
-            self.close()
-            raise
+        return subprocess.Popen(
+            [*own_command(__name__), str(self._folder), str(self.endpoint.port)],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            env=self._variables,
+            cwd=self._working_directory or None,
+        )
 
     def switch_to(self, home: Path | None) -> None:
         """End the connections to the present HSM. The daemon of the next one starts with its first connection."""
@@ -72,6 +88,15 @@ class DaemonProcess:
         return self.endpoint._replace(ca_file=home / CERTIFICATES / CUSTOMER_CA)
 
     def _ask(self, home: str, *, at_once: bool = False) -> Any:
+        """Start the process again if it has ended: a test may kill all its children."""
+        with suppress(HsmError):
+            return self._exchange(home, at_once=at_once)
+
+        self.close()
+        self._child = self._start()
+        return self._exchange(home, at_once=at_once)
+
+    def _exchange(self, home: str, *, at_once: bool) -> Any:
         assert self._child.stdin and self._child.stdout  # noqa: S101, PT018 - for mypy
         # A time limit may have ended a test that was waiting for an answer, so each has a number.
         number = os.urandom(8).hex()
@@ -82,7 +107,9 @@ class DaemonProcess:
         output = ""
         for line in self._child.stdout:
             if number.encode() in line:
-                return json.loads(line)
+                answer = json.loads(line)
+                self.endpoint = self.endpoint._replace(port=answer["port"])
+                return answer
             output += line.decode(errors="replace")
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"The process that serves the tests' HSMs has ended. {output}")
 
@@ -93,80 +120,112 @@ class DaemonProcess:
 
 
 class _Server:
-    """The other side of :class:`DaemonProcess`."""
+    """The other side of :class:`DaemonProcess`. The port refuses connections once its HSM's daemon has ended."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, port: int) -> None:
         self._folder = folder
-        self._listener = tcp_listener(Address(HOST, 0))
-        self._listener.setblocking(False)
-        self._lock = threading.Lock()
+        self._port = port
+        self._listener = self._listen()
         self._home: Path | None = None
         self._daemon: ThreadedDaemon | None = None
+        self._may_start = False  # only once for an HSM: a test may stop its daemon on purpose
         require_certificates(folder)
 
-    def answer_requests(self) -> None:
-        """Answer until the input ends."""
-        for line in sys.stdin:
-            request = json.loads(line)
-            answer = {"number": request["number"], "port": self._listener.getsockname()[1]}
-            try:
-                with self._lock:
-                    self._obey(request)
-            except (HsmError, OSError) as error:
-                answer["error"] = str(error)
-            print(f"\n{json.dumps(answer)}", flush=True)
+    def _listen(self) -> socket.socket:
+        try:
+            listener = tcp_listener(Address(HOST, self._port))
+        except HsmError:  # another program has taken the port, so only new clients can be served
+            listener = tcp_listener(Address(HOST, 0))
+        self._port = listener.getsockname()[1]
+        return listener
 
-    def _obey(self, request: Any) -> None:
+    def run(self, bell: socket.socket, requests: SimpleQueue[str]) -> None:
+        """Serve until a request is empty, or the tests have ended. The bell has a byte for each request."""
+        while True:
+            waiting = [bell, self._listener] if self._may_start else [bell]
+            ready, _, _ = select.select(waiting, [], [], _CHECK_SECONDS)
+
+            if bell in ready:
+                bell.recv(1)
+                if not (line := requests.get()):
+                    return
+                print(f"\n{json.dumps(self._answer(json.loads(line)))}", flush=True)
+            elif ready:
+                with suppress(HsmError, OSError):  # the client sees its connection end
+                    self._start_daemon()
+            elif is_abandoned(self._folder) or not self._folder.exists():
+                return  # a fork of the tests' process has kept the input open
+
+    def _answer(self, request: Any) -> dict[str, object]:
+        os.environ[VARIABLE] = request["clusters"]
         home = Path(request["home"]) if request["home"] else None
-        if home != self._home and self._daemon is not None:
+
+        answer = {"number": request["number"]}
+        try:
+            if home != self._home:
+                self._switch_to(home)
+            if request["at_once"] and self._may_start:
+                self._start_daemon()
+        except (HsmError, OSError) as error:
+            answer["error"] = str(error)
+        return {**answer, "port": self._port}
+
+    def _switch_to(self, home: Path | None) -> None:
+        if not self._may_start:
+            self._take_port_back()
+        self._home = home
+        self._may_start = True
+
+    def _take_port_back(self) -> None:
+        """End the daemon, which closes its listener; a copy keeps the port from other programs meanwhile."""
+        copy = None
+        with suppress(OSError):  # it is closed already
+            copy = self._listener.dup()
+
+        if self._daemon is not None:
             self._daemon.close()
             self._daemon = None
-        self._home = home
-
-        os.environ[VARIABLE] = request["clusters"]
-        if request["at_once"]:
-            self._start_daemon()
+        self._listener.close()
+        self._listener = copy or self._listen()
 
     def _start_daemon(self) -> None:
-        """Start the daemon only once for an HSM: a test may stop it on purpose."""
-        if self._home is None or self._daemon is not None:
+        self._may_start = False
+        if self._home is None:
+            self._listener.close()
             return
 
-        if self._home != self._folder and self._home.exists():
-            shutil.copytree(self._folder / CERTIFICATES, self._home / CERTIFICATES, dirs_exist_ok=True)
-        self._daemon = serve_in_threads(self._home, self._listener)
-
-    def await_connection(self) -> None:
-        """Wait a moment for a connection that no daemon takes; start the daemon for it, or else end it."""
-        daemon = self._daemon
-        if daemon is not None and daemon.is_running():
-            daemon.wait()
-        if not select.select([self._listener], [], [], _CHECK_SECONDS)[0]:
-            return
-
-        with self._lock:
-            with suppress(HsmError, OSError):  # the client sees its connection end
-                self._start_daemon()
-            if self._daemon is None or not self._daemon.is_running():
-                with suppress(OSError):  # the client has given up
-                    self._listener.accept()[0].close()
+        with close_on_error(self._listener):
+            if self._home != self._folder and self._home.exists():
+                shutil.copytree(self._folder / CERTIFICATES, self._home / CERTIFICATES, dirs_exist_ok=True)
+            self._daemon = serve_in_threads(self._home, self._listener)
 
 
-def _main(folder: Path) -> None:
+def _read_in_thread(button: socket.socket, requests: SimpleQueue[str]) -> None:
+    """Pass each line of the input on, and then an empty one: on Windows, ``select`` cannot wait for a pipe."""
+    # Under another descriptor, so that no library that looks at standard input waits for this read.
+    lines = os.fdopen(os.dup(sys.stdin.fileno()), encoding="ascii")
+    os.dup2(os.open(os.devnull, os.O_RDONLY), sys.stdin.fileno())
+
+    def read() -> None:
+        for line in itertools.chain(lines, [""]):
+            requests.put(line)
+            button.send(b".")
+
+    threading.Thread(target=read, daemon=True).start()
+
+
+def _main(folder: Path, port: int) -> None:
     hide_variables()
     forget_secrets()
     prepare_process()
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is for the tests, or their debugger
 
-    server = _Server(folder)
-    requests = threading.Thread(target=server.answer_requests, daemon=True)
-    requests.start()
-
-    # A fork of the tests' process may keep the input open after that process has ended.
-    while requests.is_alive() and folder.exists() and not is_abandoned(folder):
-        server.await_connection()
-    os._exit(0)  # a usual exit would wait for the thread that reads the input
+    bell, button = wakeup_pair()
+    requests = SimpleQueue[str]()
+    _read_in_thread(button, requests)
+    _Server(folder, port).run(bell, requests)
+    os._exit(0)  # a usual exit may wait for the thread that reads
 
 
 if __name__ == "__main__":
-    _main(Path(sys.argv[1]))
+    _main(Path(sys.argv[1]), int(sys.argv[2]))

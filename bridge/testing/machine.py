@@ -13,12 +13,13 @@ import shutil
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, read_options
 from bridge.client.tree import COMPONENTS
+from bridge.engine import HsmError
 from bridge.engine.findings.observations import Observation
 from bridge.engine.fork_safety import Locking, lazy_property, renew_locks_in_forks
 from bridge.installation import require_unix
@@ -54,6 +55,7 @@ class Machine(Locking):
         self._in_project = in_project
         self._of_test: TemporaryHsm | None = None
         self._process: DaemonProcess | None = None
+        self._has_library = False
         self._chosen_paths = ExitStack()
         renew_locks_in_forks(self)
 
@@ -81,6 +83,10 @@ class Machine(Locking):
         finally:
             self.leave_chosen_paths()
             self._of_test = None
+            if self._has_library and self.spare is None:
+                # A wider fixture that has kept a session logs out after the last test.
+                with self._in_project(), suppress(HsmError, OSError):
+                    self.replace_spare(users={hsm.user: hsm.password, **hsm.properties.logins})
             self._tell_process()
 
     def _tell_process(self) -> None:
@@ -146,23 +152,25 @@ class Machine(Locking):
     def library(self, hsm: TemporaryHsm) -> Path:
         """Return the library for all HSMs with the switches of this one; see :func:`install_library` for errors."""
         require_unix()
-        from bridge.testing.pkcs11_library import install_library, library_in
+        from bridge.testing.pkcs11_library import configure_library, install_library, library_in
 
         # A library reads its switches only once.
         switches = [read_options(hsm.home, name) for name in COMPONENTS]
         folder = self._for_programs / hashlib.sha256(ascii(switches).encode()).hexdigest()[:8]
         if not library_in(folder).exists():
-            process = self._daemon_process()
-            install_library(folder, hsm.home, lambda: process.endpoint)
+            return install_library(folder, hsm.home, lambda: self._daemon_process().endpoint)
+
+        # An earlier test may have changed the configuration.
+        configure_library(folder, hsm.home, self._daemon_process().endpoint)
         return library_in(folder)
 
     @contextmanager
     def new_library(self, hsm: TemporaryHsm) -> Iterator[Path]:
-        """Yield a library that no test has loaded, so that it has no session and no login. Its path stays valid."""
+        """Yield a library that no test has loaded, so that it has no session, login or log. Its path stays valid."""
         shared = self.library(hsm)
-        if self.spare is None:
-            # A wider fixture that has kept a session logs out after the last test.
-            self.replace_spare(users={hsm.user: hsm.password, **hsm.properties.logins})
+        self._has_library = True
+        for log in shared.parents[1].glob("run/*.log*"):
+            log.write_bytes(b"")
 
         # A library takes the folder above its own for its tree. A link would not do: dlopen knows a file by its inode.
         copy = Path(tempfile.mkdtemp(prefix="lib-", dir=shared.parents[1]), shared.name)

@@ -37,15 +37,10 @@ class MachineHsm(JudgedHsm):
     """An HSM that has the address and the files of a :class:`Machine`, and that a test's patches do not reach."""
 
     def __init__(self, machine: Machine, **options: Any) -> None:
-        """Create it with the options of :class:`TemporaryHsm`, and lead the machine's clients to it until it closes."""
+        """Create it with the options of :class:`TemporaryHsm`. Use it within :meth:`Machine.connected_to`."""
         __tracebackhide__ = True  # --showlocals would print passwords
         super().__init__(default_password=machine.password, **options)
         self._machine = machine
-        try:
-            self._open.enter_context(machine.connected_to(self))
-        except BaseException:
-            self.close()
-            raise
 
     @override
     @unpatched_call

@@ -41,7 +41,7 @@ class Endpoint(NamedTuple):
 def serve_in_threads(home: Path, listener: socket.socket | None = None) -> ThreadedDaemon:
     """Serve an HSM from this process, in the place of any other daemon; by default at a new port.
 
-    A given ``listener`` stays open when the daemon ends.
+    The daemon closes a given ``listener`` when it ends.
 
     Raises:
         HsmError, OSError: if the daemon does not start.
@@ -51,7 +51,7 @@ def serve_in_threads(home: Path, listener: socket.socket | None = None) -> Threa
     service = Service(identity=CERTIFICATES, on_demand=True, interfaces={"pkcs11": INTERFACE})
     if listener is None:
         return ThreadedDaemon(home, replace(service, listen=[Address(HOST, 0)]))
-    return ThreadedDaemon(home, service, inherited=[listener.dup()])
+    return ThreadedDaemon(home, service, inherited=[listener])
 
 
 def open_endpoint(home: Path, serve: Callable[[Path], object]) -> Endpoint:

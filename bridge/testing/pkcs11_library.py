@@ -81,19 +81,31 @@ def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoi
         HsmError: ``FUNCTION_FAILED`` if this installation has no library; and as ``open_endpoint``.
         OSError: if the folder cannot be written.
     """
-    tree = Tree(folder / _CLIENT)
     if not TREE_MODULE.exists():
         raise HsmError(ReturnCode.FUNCTION_FAILED, NO_LIBRARY)
 
     endpoint = open_endpoint()
+    _installation(folder).run()
+    configure_library(folder, home, endpoint)
+    return library_in(folder)
+
+
+def _installation(folder: Path) -> Installation:
+    return Installation(folder / _CLIENT, folder / _CLIENT, links_runtime=True)
+
+
+def configure_library(folder: Path, home: Path, endpoint: Endpoint) -> None:
+    """Replace the configuration of a tree that :func:`install_library` has made.
+
+    Raises:
+        OSError: if the folder cannot be written.
+    """
+    tree = Tree(folder / _CLIENT)
     server = {"hostname": endpoint.host, "port": endpoint.port, "enable": True}
     cluster = {"hsm_ca_file": str(endpoint.ca_file), "servers": [server]}
 
-    installation = Installation(tree.root, tree.root, links_runtime=True)
-    installation.run()
     for name in COMPONENTS:
         component = Component(tree, name)
         own = {**cluster, "options": read_options(home, name)}
         content = {"clusters": [{"type": "hsm1", "cluster": own}], "logging": default_logging(component)}
-        installation.write_setting(component.config, json.dumps(content).encode())
-    return library_in(folder)
+        _installation(folder).write_setting(component.config, json.dumps(content).encode())

@@ -19,6 +19,7 @@ from bridge.testing.pytest_settings import (
     class_path,
     configured,
     machine_variables,
+    note_working_directory,
     policy_of,
     production_of,
     properties_file,
@@ -65,6 +66,7 @@ def pytest_configure(config: pytest.Config) -> None:
         pytest.UsageError: for a wrong type, level or accepted finding, or a mistake in hsmbridge.properties.
     """
     config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *POLICY])}): give the test a new HSM")
+    note_working_directory(config)
     settings = {name: configured(config, name) for name in OPTIONS}
     if any(settings[name] for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
@@ -128,7 +130,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     with without_traceback(), reading_files(request.config, request.node):
         hsm = MachineHsm(machine, skipped_handles=skipped_handles, **environment_logins(request, shape), **shape)
 
-    with hsm, pytest.MonkeyPatch.context() as environment:
+    with hsm, machine.connected_to(hsm), pytest.MonkeyPatch.context() as environment:
         request.config.stash[REPORTER].add_twin(hsm.twin_summary)
         request.node.stash[PROPERTIES] = hsm.properties
 

@@ -35,10 +35,9 @@ _COLLECT_NOTHING = ("help", "version", "markers", "cacheshow")
 
 
 class _Spare(NamedTuple):
-    """What the spare HSM was made from."""
+    """What the spare HSM was made from, and what its tests declare."""
 
-    shape: Any
-    properties: object
+    recipe: object
     policy: Policy
 
 
@@ -123,11 +122,12 @@ def _standing_by(config: pytest.Config, item: pytest.Item | None) -> Iterator[No
     with unpatched():
         variables = _spare_variables(config, item)
 
-    with pytest.MonkeyPatch.context() as environment:
-        for name, value in variables.items():
-            environment.setenv(name, value)
-        yield
+    os.environ.update(variables)
+    yield
 
+    # The project may have given one a value of its own meanwhile.
+    for name, _ in variables.items() & os.environ.items():
+        del os.environ[name]
     if _MACHINE in config.stash:
         unpatched_call(config.stash[_MACHINE].leave_chosen_paths)()
 
@@ -136,6 +136,7 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
     """Prepare the spare HSM and its files, and return the variables to set; none if no line asks for the library."""
     from bridge.client.machine_files import variables_of
     from bridge.engine.errors import HsmError
+    from bridge.engine.findings.strict_mode import strictness_from_env
     from bridge.properties.reading import read_properties
     from bridge.store.home.accepted_findings import set_accepted
 
@@ -149,12 +150,13 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
 
         machine = machine_of(config)
         spare = machine.spare
+        recipe = (shape, properties, strictness_from_env())
         last = config.stash.get(_SPARE, None)
-        if spare is None or last is None or (last.shape, last.properties) != (shape, properties):
+        if spare is None or last is None or last.recipe != recipe:
             spare = machine.replace_spare(**shape)
 
         policy = policy_of(config, item)
-        config.stash[_SPARE] = _Spare(shape, properties, policy)
+        config.stash[_SPARE] = _Spare(recipe, policy)
         set_accepted(spare.home, policy.declarations.accepted)
 
         files = machine.files(spare, lambda: machine.library(spare), at_chosen_paths=not _has_workers(config))

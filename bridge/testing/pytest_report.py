@@ -81,18 +81,18 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         early_config.stash[_HAS_MARKED] = True
 
 
-def pytest_sessionstart(session: pytest.Session) -> None:
+def pytest_configure(config: pytest.Config) -> None:
     """Begin to collect."""
-    reporter = session.config.stash[REPORTER] = Reporter(session.config)
-    session.config.pluginmanager.register(reporter)
+    config.stash[REPORTER] = Reporter(config)
+    config.pluginmanager.register(config.stash[REPORTER])
 
 
 class Reporter:
     """A plugin of its own, because pytest gives some hooks no way to the configuration."""
 
     def __init__(self, config: pytest.Config) -> None:
-        """Find the report's file, before a test changes the variables or the current folder."""
         self._config = config
+        self._file = ""
         self._began = real_time.time()
         self._process = os.getpid()
         self._results = _Results()
@@ -100,7 +100,10 @@ class Reporter:
         self._part: RunReport | None = None
         on_fork(after_in_child=self._results.clear)  # the parent has them already
 
-        self._file = configured(config, "report") or setting("HSMBRIDGE_REPORT")
+    @pytest.hookimpl(trylast=True)
+    def pytest_sessionstart(self) -> None:
+        """Find the report's file, before a test changes the variables or the current folder."""
+        self._file = configured(self._config, "report") or setting("HSMBRIDGE_REPORT")
         if self._file:
             with suppress(OSError):  # it is reported at the end, when the file is written
                 self._file = str(absolute_path(self._file))

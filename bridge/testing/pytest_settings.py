@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.system.working_directory import in_folder
+from bridge.system.working_directory import in_folder, working_directory
 from bridge.testing.fixture_options import HELP
 
 if TYPE_CHECKING:
@@ -36,6 +36,7 @@ POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not s
 OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
 _FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})
+_FOLDER = pytest.StashKey[str]()
 _IN_FILE = pytest.StashKey[dict[str, Any]]()
 
 
@@ -166,10 +167,15 @@ def has_file(config: pytest.Config, item: pytest.Item | None) -> bool:
 
 
 def reading_files(config: pytest.Config, item: pytest.Item | None) -> AbstractContextManager[None]:
-    """Let the paths in hsmbridge.properties begin where pytest was started, unless a test's marker names the file."""
+    """Keep a test's working directory from the paths of hsmbridge.properties, unless its marker names the file."""
     if not configured(config, "properties") or _has_own_file(item):
         return nullcontext()
-    return in_folder(config.invocation_params.dir)
+    return in_folder(config.stash.get(_FOLDER, config.invocation_params.dir))
+
+
+def note_working_directory(config: pytest.Config) -> None:
+    """Note where the paths of hsmbridge.properties begin; conftest.py may have left the folder of pytest's start."""
+    config.stash[_FOLDER] = working_directory()
 
 
 def production_of(shape: Any) -> str:

@@ -99,8 +99,6 @@ def test_signs(cloudhsm, keys, turn):
 """
 
 WITHOUT_A_FILE = """
-import subprocess
-
 import application, pkcs11, pytest
 
 
@@ -130,13 +128,6 @@ def test_is_logged_in_and_has_lost_its_key(cloudhsm, kept):
 @pytest.mark.parametrize("turn", range(2))
 def test_a_library_that_it_loads_itself_has_no_login(cloudhsm, turn):
     application.load(cloudhsm.pkcs11_library).open(user_pin=pin_of(cloudhsm))
-
-
-def test_a_stopped_daemon_stays_stopped(cloudhsm, kept):
-    application.new_key(kept["session"])
-    subprocess.run(["hsmbridge", "serve", "--stop"], check=True)
-    with pytest.raises(pkcs11.DeviceRemoved):
-        application.new_key(kept["session"])
 """
 
 KEPT_FILES = """
@@ -239,7 +230,7 @@ def test_so_does_sunpkcs11_in_a_wider_fixture_of_a_marked_module(machine, tmp_pa
 
 def test_a_kept_session_stays_logged_in_and_its_keys_end(machine, tmp_path):
     output = run(machine, tmp_path, WITHOUT_A_FILE)
-    assert " 5 passed in " in output, output
+    assert " 4 passed in " in output, output
 
 
 @pytest.mark.parametrize("name", ["plain", "Paweł ${user.dir} 🔑"])
@@ -266,3 +257,83 @@ def test_a_finding_outside_the_tests_hsm_is_in_the_report(machine, tmp_path, whe
 def test_a_module_keeps_the_library_of_the_job(machine, tmp_path):
     machine.environment["HSMBRIDGE_PKCS11_LIBRARY"] = "/of/the/job.so"
     assert " 1 passed in " in run(machine, tmp_path, OF_THE_JOB, NAMED)
+
+
+MISBEHAVING = """
+import json, os, signal, socket, subprocess
+
+import application, pkcs11, pytest
+
+KEPT = {}
+
+
+def log_in(cloudhsm):
+    return application.load(cloudhsm.pkcs11_library).open(rw=True, user_pin=f"{cloudhsm.user}:{cloudhsm.password}")
+
+
+def test_misbehaves(cloudhsm):
+    KEPT["session"] = log_in(cloudhsm)
+    tree = cloudhsm.pkcs11_library.parents[1]
+    (tree / "etc/cloudhsm-pkcs11.cfg").write_text("broken")
+    with pytest.raises(pkcs11.PKCS11Error):
+        KEPT["session"].generate_key(pkcs11.KeyType.AES, 64)
+    assert any(log.read_text() for log in tree.glob("run/*"))
+
+    os.kill(json.loads((cloudhsm.home / "serve.json").read_text())["pid"], signal.SIGKILL)
+
+
+def test_the_next(cloudhsm):
+    assert not any(log.read_text() for log in cloudhsm.pkcs11_library.parents[1].glob("run/*"))
+    application.new_key(KEPT["session"])
+    application.new_key(log_in(cloudhsm))
+
+
+@pytest.mark.parametrize("how", ["stop", "close", "stop"])
+def test_an_hsm_that_is_down_refuses_connections(cloudhsm, how):
+    address = (cloudhsm.host, cloudhsm.port)
+    application.new_key(KEPT["session"])
+    if how == "stop":
+        subprocess.run(["hsmbridge", "serve", "--stop"], check=True)
+    else:
+        cloudhsm.close()
+
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(address)
+    with pytest.raises(pkcs11.DeviceRemoved):
+        application.new_key(KEPT["session"])
+"""
+
+
+def test_a_test_that_breaks_its_client_or_ends_its_daemon_does_not_harm_the_next(machine, tmp_path):
+    output = run(machine, tmp_path, MISBEHAVING)
+    assert " 5 passed in " in output, output
+
+
+OWN_CONFTEST = """
+import os
+
+os.environ["HSMBRIDGE_CA"] = "own.pem"
+os.chdir("elsewhere")
+"""
+
+WITH_OWN_CONFTEST = """
+import os
+
+
+def test_without_an_hsm():
+    assert os.environ["HSMBRIDGE_CA"] == "own.pem"
+
+
+def test_with_one(cloudhsm):
+    assert os.path.isfile("keys.p12")
+"""
+
+
+def test_conftest_keeps_its_variables_and_its_working_directory(machine, tmp_path):
+    (tmp_path / "hsmbridge.properties").write_text(f"{FILE}keystore = keys.p12")
+    (tmp_path / "conftest.py").write_text(OWN_CONFTEST)
+    (tmp_path / "elsewhere").mkdir()
+
+    output = run(machine, tmp_path, WITH_OWN_CONFTEST, NAMED, str(tmp_path))
+
+    assert " 2 passed in " in output, output
