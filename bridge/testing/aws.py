@@ -62,6 +62,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self.uses: list[Any] = []
         self.twin_summary = ""
         self._accepted: list[str] = []
+        self._owner = os.getpid()
 
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         # The report's file is written by this process.
@@ -169,8 +170,9 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         return real_time.now()
 
     def close(self) -> None:
-        """Stop the process."""
-        self._process.communicate()
+        """Stop the process, unless this is a fork of the one that has started it."""
+        if os.getpid() == self._owner:
+            self._process.communicate()
 
     def __exit__(self, *_: object) -> None:
         self.close()

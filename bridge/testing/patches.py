@@ -5,6 +5,7 @@ The pytest plugin imports this before any test. The clock needs nothing here; se
 
 from __future__ import annotations
 
+import builtins
 import datetime
 import functools
 import logging
@@ -17,18 +18,25 @@ import sys
 import threading
 from collections.abc import Callable, Generator, Iterator
 from contextlib import ExitStack, contextmanager
+from pathlib import Path
 from typing import Any, ParamSpec, TypeVar
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
 
-# A patch of one of these would outlast its test: in the keys that later tests share, or in a module that hsmbridge
-# imports meanwhile. ssl derives a class from socket's, and cryptography remembers that of datetime.
+# What tests often replace, and hsmbridge needs. Some patches would even outlast their test: in the keys that later
+# tests share, or in a module that is imported meanwhile, as ssl derives a class from that of socket.
 _WATCHED = (
+    (builtins, "open"),
     (datetime, "date"),
     (datetime, "datetime"),
     (logging, "getLogger"),
     (os, "urandom"),
+    (os.path, "exists"),
+    (Path, "exists"),
+    (Path, "open"),
+    (Path, "read_bytes"),
+    (Path, "read_text"),
     (random, "_urandom"),
     (secrets, "choice"),
     (secrets, "randbits"),
@@ -37,11 +45,11 @@ _WATCHED = (
     (socket, "socket"),
     (subprocess, "Popen"),
 )
-_MODULES, _NAMES = zip(*_WATCHED, strict=True)
+_OWNERS, _NAMES = zip(*_WATCHED, strict=True)
 
 
 def _present_values() -> list[object]:
-    return list(map(getattr, _MODULES, _NAMES))
+    return list(map(getattr, _OWNERS, _NAMES))
 
 
 _ORIGINALS = _present_values()
@@ -90,10 +98,10 @@ def unpatched() -> Iterator[None]:
             pyfakefs.pause()
             patches.callback(pyfakefs.resume)
 
-        for module, name, present, original in zip(_MODULES, _NAMES, _present_values(), _ORIGINALS, strict=True):
+        for owner, name, present, original in zip(_OWNERS, _NAMES, _present_values(), _ORIGINALS, strict=True):
             if present is not original:
-                setattr(module, name, original)
-                patches.callback(setattr, module, name, present)
+                setattr(owner, name, original)
+                patches.callback(setattr, owner, name, present)
         yield
 
 

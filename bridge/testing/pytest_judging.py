@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from bridge.testing.patches import unpatched_call
-from bridge.testing.pytest_machine import take_from_spare
+from bridge.testing.pytest_machine import has_spare, take_from_spare
 from bridge.testing.pytest_marker import advice_on_marker
 from bridge.testing.pytest_report import REPORTER
 
@@ -41,28 +41,31 @@ def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> It
         return policy.declarations.applied_to(source())
 
     item = request.node
-    reporter = request.config.stash[REPORTER]
-    reporter.add_observations(item)
+    request.config.stash[REPORTER].add_observations(item)
 
     # A plugin that runs a test again must not turn its findings green: some code runs only once.
     finished = item.stash.setdefault(_FINISHED, [])
     if _TRIAL not in item.stash:
         item.stash[_TRIAL] = Trial(item.nodeid, policy.fail_on, [each.copy for each in finished])
         item.stash[_IS_RERUN] = bool(finished)
-    trial = item.stash[_TRIAL]
+    _add_wider_fixtures(item)
 
-    def finish(observations: Counter[Observation]) -> None:
-        trial.sources.append(observations.copy)
-        finished.append(observations)
-        reporter.add_observations(item, observations)
-
-    if of_wider_fixtures := take_from_spare(request.config):
-        finish(of_wider_fixtures)
-
-    trial.sources.append(declared)
+    item.stash[_TRIAL].sources.append(declared)
     yield
-    trial.sources.remove(declared)
-    finish(declared())
+    item.stash[_TRIAL].sources.remove(declared)
+    _add_finished(item, declared())
+
+
+def _add_finished(item: pytest.Item, observations: Counter[Observation]) -> None:
+    item.stash[_TRIAL].sources.append(observations.copy)
+    item.stash[_FINISHED].append(observations)
+    item.config.stash[REPORTER].add_observations(item, observations)
+
+
+def _add_wider_fixtures(item: pytest.Item) -> None:
+    """Count for a test what the fixtures of wider scopes have done in its set-up or teardown."""
+    if _TRIAL in item.stash and (observations := take_from_spare(item.config)):
+        _add_finished(item, observations)
 
 
 @unpatched_call
@@ -84,6 +87,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Report the findings of a test's teardown as an error, because its result is out by then."""
+    _add_wider_fixtures(item)
     _fail_for_findings(item)
 
 
@@ -147,11 +151,13 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
 def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
     from bridge.testing.pytest_neighbours import advice_on_plugins
-    from bridge.testing.pytest_remedies import advice_after, advice_on_library, for_pytest
+    from bridge.testing.pytest_remedies import advice_after, advice_on_kept_library, advice_on_library, for_pytest
 
     lines = findings.splitlines()
     if call.excinfo is not None:
         advice = [*advice_after(call.excinfo.value), *advice_on_plugins(call.excinfo.value)]
+        if has_spare(item.config):
+            advice += advice_on_kept_library(call.excinfo.value)
         lines += [line for line in advice if line not in lines]
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:

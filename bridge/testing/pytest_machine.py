@@ -64,13 +64,17 @@ def close_machine(config: pytest.Config) -> None:
         del config.stash[_MACHINE]
 
 
+def has_spare(config: pytest.Config) -> bool:
+    """Return whether a module, a fixture or an earlier test may have kept a library."""
+    return _MACHINE in config.stash and config.stash[_MACHINE].spare is not None
+
+
 def take_from_spare(config: pytest.Config) -> Counter[Observation] | None:
     """Return what the spare HSM has observed since the last call, with its declarations; None if there is none."""
-    machine = config.stash.get(_MACHINE, None)
-    if machine is None or machine.spare is None:
+    if not has_spare(config):
         return None
 
-    observations = machine.take_from_spare()
+    observations = config.stash[_MACHINE].take_from_spare()
     if _SPARE in config.stash:
         return config.stash[_SPARE].policy.declarations.applied_to(observations)
     return observations

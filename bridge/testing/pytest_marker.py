@@ -111,12 +111,9 @@ def advice_on_marker(item: pytest.Item) -> list[str]:
         return []
 
     of_terminal = _of_terminal(item.config)
-    named = [f"that of {name}={of_terminal[name]}" for name in _CHOOSE_HSM[:2] if name in of_terminal]
-    replaced = named[0] if named else "any that HOME, XDG_DATA_HOME or hsmbridge's variables lead to"
-    return [
-        f"The marker cloudhsm has given this test a new HSM, in the place of {replaced}. "
-        "If the test needs that one, take the marker off it."
-    ]
+    named = [f"{name}={of_terminal[name]}" for name in _CHOOSE_HSM if name in of_terminal]
+    other = f"that of {named[0]}" if named else "another, such as one below HOME"
+    return [f"The marker cloudhsm has given this test a new HSM. If the test needs {other}, take the marker off it."]
 
 
 def project_variables(request: pytest.FixtureRequest) -> set[str]:

@@ -43,9 +43,9 @@ _CONFLICTS = (
     ),
     _Conflict(
         "pytest_forked",
-        r"does not survive a fork|CKR_CRYPTOKI_NOT_INITIALIZED|CryptokiNotInitialized",
+        r"does not survive a fork|CKR_CRYPTOKI_NOT_INITIALIZED|error \(not initialized\)",
         "With pytest-forked, a test cannot use a JVM or a PKCS#11 library that a module or an earlier test has "
-        "started. Start them in the test, and pass --forked so that all tests are forked.",
+        "started. Start them inside the test. If only some tests are forked, pass --forked to fork all.",
     ),
 )
 

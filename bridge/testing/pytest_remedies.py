@@ -27,6 +27,10 @@ _MISSING_CLASS = re.compile(
     r"|ClassNotFoundException|NoClassDefFoundError: \S+$",
     re.MULTILINE,
 )
+# PKCS#11's codes, and python-pkcs11's classes.
+_MISSING_IN_PKCS11 = re.compile(
+    r"_HANDLE_INVALID|CKR_USER_NOT_LOGGED_IN|HandleInvalid|UserNotLoggedIn|exceptions\.NoSuchKey"
+)
 _NO_JVM = re.compile(r"Java Virtual Machine is not running|Java package '\S+' without jvm")
 _NO_PROVIDER = re.compile(r"no such provider: CloudHSM$|CloudHSM not found", re.IGNORECASE | re.MULTILINE)
 
@@ -65,6 +69,17 @@ def advice_on_library(properties: Properties, failure: str) -> list[str]:
     if properties.names_pkcs11 or "pkcs11" in failure.lower():
         return library_note(properties).splitlines()
     return []
+
+
+def advice_on_kept_library(error: BaseException) -> list[str]:
+    """Say what a PKCS#11 library loses when the HSM changes, if a test misses a key or its login."""
+    if not _MISSING_IN_PKCS11.search("".join(traceback.format_exception(error, limit=0))):
+        return []
+    return [
+        "A key that a module, a wider fixture or an earlier test has created is not in this test's HSM: declare it "
+        "with `key.LABEL` in the file of `--cloudhsm-properties`. A kept session must log in again after a test has "
+        "used it with a file that lacks its user."
+    ]
 
 
 def advice_after(error: BaseException) -> list[str]:

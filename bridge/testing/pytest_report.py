@@ -248,8 +248,8 @@ class Reporter:
 def _losses(crashed: list[str]) -> str:
     if not crashed:
         return ""
-    others = f" and {len(crashed) - 1:,} more" if len(crashed) > 1 else ""
-    return f"This report is incomplete: {crashed[0]}{others} crashed, so findings may have been lost.\n"
+    count = f" {len(crashed):,} processes have crashed in all." if len(crashed) > 1 else ""
+    return f"This report is incomplete: {crashed[0]} crashed, so findings may have been lost.{count}\n"
 
 
 def _name_of(item: pytest.Item) -> str:

@@ -35,6 +35,14 @@ POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not s
 # These would direct a test to the developer's own HSM.
 OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
+_NUMBERS = ("hsms", "rate")
+_IN_TOML = {
+    "as_aws": 'true, false or "limits"',
+    **dict.fromkeys(_NUMBERS, "a number"),
+    **dict.fromkeys(("twin", "classpath"), "a path, or a list of paths"),
+    **dict.fromkeys(("accept", "expect"), 'a table such as { NAME = "REASON" }'),
+}
+
 _FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})
 _FOLDER = pytest.StashKey[str]()
 _IN_FILE = pytest.StashKey[dict[str, Any]]()
@@ -70,8 +78,10 @@ def _from_toml(file: Path, name: str) -> Any:
     table = content.get("tool", {}).get("pytest", {}) | content.get("pytest", {})
 
     match INI_TYPES.get(name), table.get(f"cloudhsm_{name}"):
-        case None, bool(value) | int(value) | float(value):
+        case None, bool(value) if name == "as_aws":
             return str(value).lower()
+        case None, int(number) | float(number) if name in _NUMBERS:
+            return str(number)
         case "paths", str(path):
             return [file.parent / path]
         case "linelist", str(text):
@@ -79,9 +89,7 @@ def _from_toml(file: Path, name: str) -> Any:
         case "linelist", dict(reasons) if all(isinstance(reason, str) for reason in reasons.values()):
             return [f"{finding}={reason}" for finding, reason in reasons.items()]
 
-    takes = {"paths": "a path, or a list of paths", "linelist": 'a table such as { NAME = "REASON" }'}
-    wanted = takes.get(INI_TYPES.get(name, ""), "one value")
-    raise pytest.UsageError(f"hsmbridge: In {file}, cloudhsm_{name} takes {wanted}.")
+    raise pytest.UsageError(f"hsmbridge: In {file}, cloudhsm_{name} takes {_IN_TOML.get(name, 'a text in quotes')}.")
 
 
 def configured(config: pytest.Config, name: str) -> Any:

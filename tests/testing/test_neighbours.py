@@ -55,13 +55,30 @@ AFTER_A_JVM = """
 import pytest
 
 
-def test_starts_it(cloudhsm_provider):
+def test_starts_it(cloudhsm_provider, aws_endpoint):
     pass
+
+
+@pytest.mark.forked
+def test_shares_aws(aws_endpoint):
+    assert aws_endpoint.client("kms").list_keys()["Keys"] == []
 
 
 @pytest.mark.forked
 def test_forked(cloudhsm_provider):
     pass
+"""
+
+AFTER_A_LIBRARY = """
+import os
+
+import pkcs11
+
+LIBRARY = pkcs11.lib(os.environ["HSMBRIDGE_PKCS11_LIBRARY"])
+
+
+def test_it(cloudhsm):
+    LIBRARY.get_token()
 """
 
 
@@ -186,5 +203,11 @@ def test_a_fork_that_crashes_leaves_the_report_incomplete(machine, tmp_path, pyt
 
 def test_a_fork_after_a_jvm_names_the_option(machine, tmp_path, python, forked):
     output = run(machine, tmp_path, AFTER_A_JVM, *forked, python=python)
-    assert " 1 passed, " in output
-    assert "pass --forked so that all tests are forked" in output
+    assert " 2 passed, " in output
+    assert "pass --forked to fork all" in output
+
+
+def test_so_does_a_fork_after_a_library(machine, tmp_path, python, forked):
+    shutil.copy(PROJECT / "hsmbridge.properties", tmp_path)
+    options = [*forked, "--forked", "--cloudhsm-properties=hsmbridge.properties"]
+    assert "Start them inside the test" in run(machine, tmp_path, AFTER_A_LIBRARY, *options, python=python)

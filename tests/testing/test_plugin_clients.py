@@ -245,13 +245,22 @@ def test_the_files_of_the_first_test_work_in_the_children_of_the_next(machine, t
     assert " 2 passed in " in output, output
 
 
-@pytest.mark.parametrize(("when", "result"), [("import", "passed"), ("set-up", "failed"), ("teardown", "passed")])
+@pytest.mark.parametrize(("when", "result"), [("import", "passed"), ("set-up", "failed"), ("teardown", "error")])
 def test_a_finding_outside_the_tests_hsm_is_in_the_report(machine, tmp_path, when, result):
     output = run(machine, tmp_path, f"WHEN = {when!r}\n{REFUSED_OUTSIDE}", NAMED, "--cloudhsm-report=report.json")
 
     assert f" 1 {result} in " in output, output
     (finding,) = json.loads((tmp_path / "report.json").read_text())["refused"]
     assert (finding["row"], finding["refusals"]) == ("pkcs11-oaep-two-hashes", 1)
+
+
+def test_a_key_of_a_wider_fixture_is_explained(machine, tmp_path):
+    conftest = IN_CONFTEST.replace("application.private_key", "application.new_key").replace("open(", "open(rw=True, ")
+    (tmp_path / "conftest.py").write_text(conftest)
+
+    output = run(machine, tmp_path, "def test_it(cloudhsm, key):\n    key.label", NAMED)
+
+    assert "is not in this test's HSM: declare it with `key.LABEL`" in output
 
 
 def test_a_module_keeps_the_library_of_the_job(machine, tmp_path):

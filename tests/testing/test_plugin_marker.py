@@ -196,11 +196,11 @@ def test_a_failure_says_that_the_marker_has_replaced_the_home_of_the_job(machine
     output = run(machine, tmp_path, EXPECTS_ANOTHER)
 
     assert " 2 failed, 1 passed in " in output
-    hint = f"a new HSM, in the place of that of HSMBRIDGE_HOME={tmp_path / 'nowhere'}. If the test needs that one, take"
+    hint = f"a new HSM. If the test needs that of HSMBRIDGE_HOME={tmp_path / 'nowhere'}, take the marker off it."
     assert output.count(hint) == 1
 
 
 def test_it_says_so_to_a_test_that_moves_its_home_folder(machine, tmp_path):
     for name in ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG"):
         del machine.environment[name]
-    assert "a new HSM, in the place of any that HOME, XDG_DATA_HOME or " in run(machine, tmp_path, EXPECTS_ANOTHER)
+    assert "If the test needs another, such as one below HOME, " in run(machine, tmp_path, EXPECTS_ANOTHER)

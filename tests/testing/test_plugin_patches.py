@@ -28,6 +28,7 @@ from jpype import JClass
 def patched():
     replaced = ["os.urandom", "socket.socket", "subprocess.Popen", "time.sleep", "time.monotonic"]
     mocks = [mock.patch(name, side_effect=AssertionError(name)) for name in replaced]
+    mocks.append(mock.patch("builtins.open", mock.mock_open(read_data="mocked")))
     mocks += [mock.patch("secrets.token_bytes", return_value=b"x"), mock.patch("time.time", return_value=1e9)]
     for each in [*mocks, mock.patch("logging.getLogger")]:
         each.start()

@@ -58,7 +58,8 @@ def test_settings_take_their_natural_types_and_texts(machine, tmp_path, file, te
 @pytest.mark.parametrize(
     ("line", "message"),
     [
-        ("cloudhsm_hsms = [3]", "cloudhsm_hsms takes one value."),
+        ("cloudhsm_hsms = [3]", "cloudhsm_hsms takes a number."),
+        ("cloudhsm_report = true", "cloudhsm_report takes a text in quotes."),
         ("cloudhsm_twin = 3", "cloudhsm_twin takes a path, or a list of paths."),
         ("cloudhsm_accept = { hkdf = true }", 'cloudhsm_accept takes a table such as { NAME = "REASON" }.'),
     ],
