@@ -80,6 +80,26 @@ def test_configures(cloudhsm_provider, way):
     JClass("java.security.Security").getProvider("SunPKCS11").configure(WAYS[way]())
 """
 
+ADDRESS_TESTS = """
+from contextlib import closing
+
+import pytest
+
+from bridge.engine import Role
+from bridge.server.client import connect
+
+FIRST = {}
+
+
+@pytest.mark.parametrize("turn", range(3))
+def test_connects(cloudhsm, turn):
+    port = FIRST.setdefault("port", cloudhsm.port)
+    with closing(connect(f"{cloudhsm.host}:{port}", ca=cloudhsm.ca_file)) as session:
+        session.login(Role.ADMIN, cloudhsm.admin_user, cloudhsm.admin_password.encode())
+    if turn == 1:
+        cloudhsm.close()
+"""
+
 
 def run_pytest(folder: Path, lines: str, tests: str, *options: str, exit_code: int = 0) -> list[ElementTree.Element]:
     file = write_file(folder, lines)
@@ -227,3 +247,8 @@ def test_init_writes_the_files_that_the_system_has_and_names_the_others(folder, 
     assert ("HSMBRIDGE_SUNPKCS11_CONFIG" in ended.stdout) == HAS_LIBRARY
     assert ("are left out" in ended.stderr) != HAS_LIBRARY
     assert "HSMBRIDGE_TRUSTSTORE" in SHELL.script(Path("home/env.sh")).read_text()
+
+
+def test_pytest_serves_each_hsm_at_the_address_of_the_first(folder):
+    cases = run_pytest(folder, KEYS, ADDRESS_TESTS)
+    assert [has_passed(case) for case in cases] == [True] * 3
