@@ -10,7 +10,6 @@ import itertools
 import json
 import os
 import select
-import shutil
 import signal
 import socket
 import subprocess
@@ -27,6 +26,7 @@ from bridge.runtime import own_command
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import ThreadedDaemon, prepare_process
 from bridge.store.disk.layout import CUSTOMER_CA
+from bridge.store.disk.private_files import make_folder, write_new
 from bridge.store.disk.throwaway import is_abandoned
 from bridge.system.closing import close_on_error
 from bridge.system.process_privacy import forget_secrets, hide_variables
@@ -195,9 +195,17 @@ class _Server:
             return
 
         with close_on_error(self._listener):
-            if self._home != self._folder and self._home.exists():
-                shutil.copytree(self._folder / CERTIFICATES, self._home / CERTIFICATES, dirs_exist_ok=True)
+            if self._home.exists():  # a test may have closed its HSM
+                _copy_files(self._folder / CERTIFICATES, self._home / CERTIFICATES)
             self._daemon = serve_in_threads(self._home, self._listener)
+
+
+def _copy_files(source: Path, target: Path) -> None:
+    """Unlike ``shutil``, keep the key private on Windows too."""
+    make_folder(target)
+    for file in source.iterdir():
+        if not (target / file.name).exists():
+            write_new(target / file.name, file.read_bytes())
 
 
 def _read_in_thread(button: socket.socket, requests: SimpleQueue[str]) -> None:
