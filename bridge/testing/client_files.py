@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bridge.client.machine_files import LEFT_OUT, Files, certificate_files, library_files
+from bridge.client.machine_files import LEFT_OUT, LIBRARY, Files, certificate_files, library_files
 from bridge.installation import require_unix
 from bridge.properties.settings import Properties
 from bridge.system import IS_UNIX
@@ -68,7 +68,6 @@ class ClientFiles:
         from bridge.testing.pkcs11_library import folder_for_programs, install_library
 
         folder = self._outside.enter_context(folder_for_programs(self._home))
-        folder = self._outside.enter_context(with_plain_path(folder))
         return install_library(folder, self._home, self._open_endpoint)
 
     def files(self, properties: Properties, *, at_chosen_paths: bool, with_library: bool = True) -> Files:
@@ -83,7 +82,9 @@ class ClientFiles:
 
         files = certificate_files(self._home)
         if with_library and has_library():
-            files |= library_files(self._home, self.library)
+            plain = self._outside.enter_context(with_plain_path(self.library.parent))
+            files |= library_files(self._home, plain / self.library.name)
+            files[LIBRARY] = self.library
 
         if at_chosen_paths:
             return self._outside.enter_context(closing(ChosenPaths(properties))).place(files)

@@ -20,7 +20,6 @@ from bridge.testing.pytest_settings import (
     configured,
     machine_variables,
     note_working_directory,
-    policy_of,
     production_of,
     properties_file,
     reading_files,
@@ -117,6 +116,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.jvm_loan import JvmLoan
     from bridge.testing.machine_hsm import MachineHsm
+    from bridge.testing.pytest_findings import policy_of
     from bridge.testing.pytest_judging import PROPERTIES, judged
     from bridge.testing.pytest_machine import machine_of
     from bridge.testing.pytest_marker import VARIABLES, environment_logins, project_variables
@@ -186,6 +186,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
         reset(): deletes everything, as happens after each test. The address stays.
     """
     from bridge.production.report_file import observations_from_json
+    from bridge.testing.pytest_findings import policy_of
     from bridge.testing.pytest_judging import judged
     from bridge.testing.pytest_marker import give_marked_hsm
     from bridge.testing.pytest_report import REPORTER

@@ -9,13 +9,14 @@ from typing import Any
 import pytest
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
 from bridge.production.declarations import Declarations, checked_reasons, parse_reasons
 from bridge.production.judge import FailOn
 from bridge.properties.reading import read_properties
 from bridge.quoting import one_of
-from bridge.testing.checks import Trial
+from bridge.testing.checks import Trial, require_passable
 from bridge.testing.pytest_remedies import advice_on_switches, for_pytest
-from bridge.testing.pytest_settings import configured, given, in_file
+from bridge.testing.pytest_settings import configured, given, in_file, markers_of, reading_files, shape_of
 
 
 class Policy:
@@ -49,6 +50,21 @@ class Policy:
         self.declarations = Declarations(
             {**accepted, **_marked(arguments, "accept")}, {**expected, **_marked(arguments, "expect")}
         )
+
+
+def policy_of(config: pytest.Config, item: pytest.Item | None) -> Policy:
+    """Return what fails a test, and what it declares."""
+    shape = shape_of(config, item)
+    try:
+        with reading_files(config, item):
+            policy = Policy(config, shape.get("properties"))
+        for marker in markers_of(item):
+            policy.apply_marker(marker.kwargs)
+        strictness = strictness_of(str(shape.get("as_aws", "")))
+        require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
+    except HsmError as error:
+        raise pytest.fail.Exception(error.message, pytrace=False) from None
+    return policy
 
 
 def _configured(config: pytest.Config, verb: str) -> dict[str, str]:

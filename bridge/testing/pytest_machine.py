@@ -18,7 +18,6 @@ from bridge.testing.pytest_project import in_project
 from bridge.testing.pytest_settings import (
     given,
     has_file,
-    policy_of,
     reading_files,
     shape_of,
     uses_hsm,
@@ -143,6 +142,7 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
     from bridge.engine.findings.strict_mode import strictness_from_env
     from bridge.properties.reading import read_properties
     from bridge.store.home.accepted_findings import set_accepted
+    from bridge.testing.pytest_findings import policy_of
 
     # A fixture may still write the file. If the mistake stays, the test's own HSM reports it.
     mistakes = (HsmError, OSError, TypeError, ValueError, pytest.UsageError, pytest.fail.Exception)

@@ -15,7 +15,6 @@ from bridge.testing.fixture_options import HELP
 
 if TYPE_CHECKING:
     from bridge.testing.hsm import TemporaryHsm
-    from bridge.testing.pytest_findings import Policy
 
 OPTIONS = {
     **HELP,
@@ -130,10 +129,10 @@ def require_class_path(config: pytest.Config) -> None:
 
 def uses_hsm(item: pytest.Item) -> bool:
     """Return whether a test has the marker, or names a fixture of this plugin."""
-    return not _FIXTURES.isdisjoint(getattr(item, "fixturenames", ())) or bool(_markers(item))
+    return not _FIXTURES.isdisjoint(getattr(item, "fixturenames", ())) or bool(markers_of(item))
 
 
-def _markers(item: pytest.Item | None) -> list[pytest.Mark]:
+def markers_of(item: pytest.Item | None) -> list[pytest.Mark]:
     """Return a test's markers ``cloudhsm``, the nearest last."""
     return list(item.iter_markers("cloudhsm"))[::-1] if item else []
 
@@ -142,7 +141,7 @@ def shape_of(config: pytest.Config, item: pytest.Item | None) -> Any:
     """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
     shape = {name: configured(config, name) for name in HELP}
     shape["properties"] = properties_file(config)
-    for marker in _markers(item):
+    for marker in markers_of(item):
         if marker.args:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
         shape |= marker.kwargs
@@ -166,7 +165,7 @@ def _found(config: pytest.Config, name: str | os.PathLike[str]) -> Path:
 
 
 def _has_own_file(item: pytest.Item | None) -> bool:
-    return any("properties" in marker.kwargs for marker in _markers(item))
+    return any("properties" in marker.kwargs for marker in markers_of(item))
 
 
 def has_file(config: pytest.Config, item: pytest.Item | None) -> bool:
@@ -191,26 +190,6 @@ def production_of(shape: Any) -> str:
     if "properties" not in shape:
         return ""
     return f"{os.path.realpath(shape['properties'])} {shape.get('twin')}"
-
-
-def policy_of(config: pytest.Config, item: pytest.Item | None) -> Policy:
-    """Return what fails a test, and what it declares."""
-    from bridge.engine.errors import HsmError
-    from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
-    from bridge.testing.checks import require_passable
-    from bridge.testing.pytest_findings import Policy
-
-    shape = shape_of(config, item)
-    try:
-        with reading_files(config, item):
-            policy = Policy(config, shape.get("properties"))
-        for marker in _markers(item):
-            policy.apply_marker(marker.kwargs)
-        strictness = strictness_of(str(shape.get("as_aws", "")))
-        require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
-    except HsmError as error:
-        raise pytest.fail.Exception(error.message, pytrace=False) from None
-    return policy
 
 
 @contextmanager
