@@ -81,6 +81,11 @@ class MachineHsm(JudgedHsm):
         """Remove the HSM. The machine's files stay. Closing twice is harmless."""
         super().close()
 
+    @override
+    def __exit__(self, *_: object) -> None:
+        # Its test has been judged by now, so the observations need not be read once more.
+        self._open.close()
+
     reset = unpatched_call(JudgedHsm.reset)
     operations = unpatched_call(JudgedHsm.operations)
     fault = unpatched_call(JudgedHsm.fault)

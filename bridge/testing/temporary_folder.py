@@ -108,8 +108,8 @@ def stop_daemons(folder: Path) -> None:
     Raises:
         HsmError: ``FUNCTION_FAILED`` if one does not end.
     """
-    for lock in list(folder.rglob(LOCK)):
-        stop(lock.parent)
+    for home in [parent for parent, _, files in os.walk(folder) if LOCK in files]:
+        stop(Path(home))
 
 
 def _remove_abandoned(parent: Path) -> None:
