@@ -21,7 +21,7 @@ _CONFLICTS = (
         "pytest_socket",
         r"SocketBlockedError|SocketConnectBlockedError.*host \"(127\.0\.0\.1|localhost)\"",
         "pytest-socket also blocks the ways to aws_endpoint and to cloudhsm.port. To allow only those, "
-        "run pytest with --allow-hosts=127.0.0.1.",
+        'run pytest with --allow-hosts=127.0.0.1, or replace the marker disable_socket by allow_hosts(["127.0.0.1"]).',
     ),
     _Conflict(
         "botocore",

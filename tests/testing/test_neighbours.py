@@ -29,7 +29,7 @@ FROZEN = 'monkeypatch.setattr("botocore.auth.get_current_datetime", aws_endpoint
 NEIGHBOURS = {
     "freezegun": (["freezer"], [FROZEN]),
     "time_machine": (["time_machine"], [FROZEN]),
-    "socket": (["socket"], ["--allow-hosts=127.0.0.1"]),
+    "socket": (["socket"], ["--allow-hosts=127.0.0.1", 'allow_hosts(["127.0.0.1"])']),
     "pyfakefs": (["fakefs"], ["(ecdsa-p1363)", "fs.add_real_file", "Call fs.pause()", "use boto3 between fs.pause()"]),
     "moto": ([], ['"mock_credentials": False']),
     "asyncio": (["asyncio"], []),
@@ -161,9 +161,13 @@ def test_each_works_or_names_its_option_and_leaves_a_sound_hsm(machine, failures
 
 @pytest.mark.parametrize(
     ("plugin", "options"),
-    [("xdist", ["-n2"]), ("pytest_cov", ["--cov=application", "--cov-fail-under=100"])],
+    [
+        ("xdist", ["-n2"]),
+        ("pytest_cov", ["--cov=application", "--cov-fail-under=100"]),
+        ("socket", ["--disable-socket", "--allow-hosts=127.0.0.1"]),
+    ],
 )
-def test_a_plugin_that_tests_do_not_see_needs_no_option(machine, failures_with, plugin, options):
+def test_a_plugin_that_acts_on_the_whole_run_fails_no_test(machine, failures_with, plugin, options):
     assert failures_with([], *only(machine, plugin), *options) == ""
 
 
