@@ -58,10 +58,8 @@ def _cloudhsm_marker(request: pytest.FixtureRequest) -> Iterator[None]:
     before = dict(os.environ)
 
     # A fixture before `aws_endpoint` may still write these files.
-    waits_for_files = "aws_endpoint" in request.fixturenames and shape_of(request.config, request.node).keys() & {
-        "properties",
-        "twin",
-    }
+    has_aws = "aws_endpoint" in request.fixturenames
+    waits_for_files = has_aws and shape_of(request.config, request.node).keys() & {"properties", "twin"}
     if not waits_for_files:
         give_marked_hsm(request)
     yield

@@ -63,7 +63,7 @@ def in_file(config: pytest.Config, name: str) -> Any:
         try:
             known[name] = config.getini(f"cloudhsm_{name}")
         except (TypeError, pytest.UsageError):
-            # Before 9.2, pytest takes only one type of TOML for a setting. It takes tables for none.
+            # pytest refuses every type of TOML but the declared one. Unions need pytest 9.2, and have no tables.
             if config.inipath is None or config.inipath.suffix != ".toml":
                 raise
             known[name] = _from_toml(config.inipath, name)
