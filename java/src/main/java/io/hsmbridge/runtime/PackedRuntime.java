@@ -11,7 +11,7 @@ import java.util.List;
 public final class PackedRuntime {
 
   /** This jar's version. Its manifest is out of reach in a module, and in a shaded jar. */
-  static final String VERSION = "0.7.0";
+  static final String VERSION = "0.8.0";
 
   /** The program of the runtime for Windows. */
   public static final String PYTHON_ON_WINDOWS = "python.exe";
