@@ -38,7 +38,7 @@ RULES = (
         evidence=Evidence.UNKNOWN,
         brief="AWS's jar may not let the JDK find the provider by its name, or as a module",
         use="lets the JDK find the provider by its name, or loads its jar as a module",
-        at_aws="the jar may declare neither",
+        at_aws="its jar may declare neither a provider service nor a module",
         remedy="Put the jar on the class path, and name the provider's class",
         by_way={
             Way.JDK_TOOL: (
@@ -109,9 +109,9 @@ RULES = (
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
         brief="The addresses of the configured servers were not tested",
-        use="configures servers that hsmbridge's own JVM ignores",
+        use="configures server addresses, which hsmbridge ignores in a JVM that it has started",
         at_aws="no connection if they are wrong",
-        remedy="Check them against the cluster",
+        remedy="Check the addresses against your real cluster",
     ),
     FindingRule(
         name="one-label-for-a-pair",

@@ -63,7 +63,7 @@ RULES = (
     _refusal(
         name="too-much-data",
         use="gives AES-GCM, HMAC or Ed25519 more than about 16 KB, or another algorithm more than about 1 MB at once",
-        remedy="Split the data, or for a signature or MAC, use their hash",
+        remedy="Split the data, or for a signature or MAC, hash the data first",
         page="pkcs11-mechanisms",  # only this page has the limits of all algorithms
         remedies={
             "AES-GCM": "Encrypt pieces, each with its own IV",
@@ -125,7 +125,7 @@ RULES = (
     ),
     _refusal(
         name="not-permitted",
-        use="does what only a key's owner, another role or a quorum may do, or nobody",
+        use="does what only a key's owner, another role or a quorum may do, or what nobody may do",
         remedy="Follow the error, which names the user, the approval or the rule",
         page="manage-hsm-users",
         by_way={Way.PKCS11: f"{_IN_THE_REPORT}. It names the user, the approval or the rule"},
