@@ -1,56 +1,155 @@
-"""The manual's table of settings is current, and the names in it exist."""
+"""The manual's page of settings has all of them, the names in it exist, and its examples do what it says."""
 
 import re
+from pathlib import Path
+
+import pytest
 
 from bridge.cli.commands.aws.command import aws
 from bridge.cli.commands.init import init
-from bridge.properties.settings import SETTINGS
+from bridge.engine import Attribute
+from bridge.engine.limits import MAX_HSMS
+from bridge.properties.reading import read_properties
+from bridge.properties.settings import NO_PROPERTIES, SETTINGS
+from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.pytest_settings import OPTIONS
-from properties.manual import BY_KEY, NOT_IN_THE_FILE, ONLY_CONTAINER, table
-from support.docs.pages import text_of
+from bridge.twin.plan import plan_of
+from properties.clusters import certificates_of, keys_of, list_pairs
+from support.docs.pages import block, prose_of, text_of
 
+PAGE = "docs/reference/settings.md"
 ANNOTATIONS = "java/junit/src/main/java/io/hsmbridge/junit"
-ALL = BY_KEY | NOT_IN_THE_FILE
+KEYS = {each.key for each in SETTINGS.values()}
+
+
+def section(heading: str) -> str:
+    """Return the text from a heading up to the next heading of any level."""
+    return prose_of(PAGE).split(f"# {heading}\n")[1].split("\n#")[0]
+
+
+def entries(text: str, *header: str) -> list[list[str]]:
+    """Return the cells of all tables that have this header."""
+    tables = re.findall(rf"(?m)^\| {re.escape(' | '.join(header))} \|\n.*\n((?:\|.*\n)+)", text)
+    return [[cell.strip() for cell in line.split("|")[1:-1]] for table in tables for line in table.splitlines()]
 
 
 def name_in(example: str) -> str:
-    return re.split("[ =]", example)[0]
+    return re.split("[ =]", example.strip("`"))[0]
 
 
-def test_the_manual_has_the_table():
-    assert table() in text_of("docs/reference/settings.md")
+def lines() -> dict[str, list[str]]:
+    """Return the meaning and the default of each line of the file."""
+    return {name_in(line): others for line, *others in entries(prose_of(PAGE), "line", "meaning", "default")}
 
 
-def test_the_keys_are_those_of_the_file():
-    assert BY_KEY.keys() <= {each.key for each in SETTINGS.values()}
+def container_options() -> list[list[str]]:
+    return entries(section("In the container and `init`"), "option", "variable", "meaning")
+
+
+def test_the_tables_have_all_keys_of_the_file():
+    assert lines().keys() == KEYS
+
+
+def test_the_defaults_are_those_of_the_code():
+    plan = plan_of()
+    defaults = {key: default for key, (_, default) in lines().items()}
+
+    assert defaults["hsm-type"] == f"`{plan.hsm_type}`"
+    assert defaults["mode"].startswith(f"`{plan.mode}`")
+    assert defaults["fail-on"] == f"`{NO_PROPERTIES.fail_on}`"
+
+
+def test_the_largest_number_of_hsms_is_that_of_the_code():
+    meaning, _ = lines()["hsms"]
+
+    assert meaning.endswith(f"1 to {MAX_HSMS}")
+
+
+def test_the_list_has_all_keys_that_ask_for_files():
+    items = re.findall(r"(?m)^- .*", section("When the files are written"))
+    wanted = {each.key.partition(".")[0] for each in SETTINGS.values() if each.needs_files}
+
+    assert set(re.findall("`(.*?)`", "".join(items))) == wanted
+
+
+def test_options_override_keys_of_the_file():
+    overridden = set(re.findall(r"\| overrides `(.*?)`", prose_of(PAGE)))
+
+    assert overridden != set()
+    assert overridden <= KEYS
 
 
 def test_the_table_has_all_elements_of_the_annotation():
     elements = re.findall(r"(\w+)\(\) default ", text_of(f"{ANNOTATIONS}/CloudHsmTest.java"))
+    listed = entries(section("In JUnit"), "element", "meaning")
 
-    assert {name_in(each.annotation) for each in ALL.values() if "=" in each.annotation} == set(elements)
+    assert {name_in(element) for element, _ in listed} == set(elements)
 
 
-def test_the_other_annotations_exist():
-    for name in (each.annotation[1:] for each in ALL.values() if each.annotation.startswith("@")):
+def test_the_annotations_exist():
+    names = set(re.findall(r"`@(\w+)", section("In JUnit")))
+
+    assert names == {"CloudHsmTest", "AcceptFinding", "ExpectFinding"}
+    for name in names:
         assert f"public @interface {name} " in text_of(f"{ANNOTATIONS}/{name}.java")
 
 
 def test_the_table_has_all_options_of_pytest():
     options = {f"--cloudhsm-{name.replace('_', '-')}" for name in OPTIONS}
+    listed = entries(section("In pytest"), "option", "meaning")
 
-    assert {name_in(each.pytest) for each in ALL.values() if each.pytest} == options
+    assert {name_in(option) for option, _ in listed} == options
 
 
 def test_the_container_has_each_option_with_its_variable():
     options = {name: option for option in aws.params for name in option.opts}
 
-    for each in (each for each in ALL.values() if each.option):
-        assert re.search(rf"\b{each.variable}\b", options[name_in(each.option)].help)
+    assert container_options() != []
+    for option, variable, _ in container_options():
+        assert re.search(rf"\b{variable.strip('`')}\b", options[name_in(option)].help)
 
 
 def test_init_has_each_option_that_is_not_only_for_the_container():
     options = {name for option in init.params for name in option.opts}
-    missing = [name for name, each in ALL.items() if each.option and name_in(each.option) not in options]
+    missing = [option for option, _, _ in container_options() if name_in(option) not in options]
 
-    assert missing == [name for name in ALL if ONLY_CONTAINER in name]
+    assert missing == [option for option, _, meaning in container_options() if "container only" in meaning]
+
+
+def test_the_example_file_gives_its_users_their_keys(save):
+    with TemporaryHsm(properties=save(block("whole-settings-file").text)) as hsm:
+        keys = keys_of(hsm)
+
+        assert (hsm.user, hsm.password) == ("orders", "test-password")
+        assert {label: key.owner for label, key in keys.items()} == dict.fromkeys(
+            ("receipts", "receipts:Public", "data"), "orders"
+        )
+        assert keys["data"].shared_with == {"batch"}
+        assert Attribute.EXTRACTABLE not in keys["data"].allowed
+        assert hsm.twin_summary == ""
+
+
+def test_the_example_gives_each_pair_of_a_twin_a_certificate(save):
+    list_pairs(receipts=None, other=None)
+
+    with TemporaryHsm(properties=save(block("new-certificates").text)) as hsm:
+        certificates = certificates_of(hsm)
+
+        assert b"Receipts" in certificates["receipts"].value
+        assert "other" in certificates
+
+
+@pytest.mark.parametrize(
+    ("line", "path"),
+    [('keystore = "build #2/keys.p12"', "build #2/keys.p12"), (r"keystore = target\keys.p12", "target/keys.p12")],
+)
+def test_the_examples_of_paths(save, line, path):
+    assert f"`{line}`" in section("The format of the file")
+    assert read_properties(save(line)).keystore.path == Path(path).absolute()
+
+
+def test_the_example_of_a_password(save):
+    line = r"user.orders = pass\\word1"
+
+    assert f"`{line}`" in section("The format of the file")
+    assert read_properties(save(line)).users == {"orders": r"pass\word1"}
