@@ -1,0 +1,62 @@
+"""The examples of docs/reference/commands.md, typed by a reader whose `hsmbridge init` has kept the login."""
+
+import pytest
+
+from support.docs.pages import block
+from support.docs.reader import reader
+
+pytestmark = pytest.mark.programs
+
+INIT = "HSMBRIDGE_ADMIN_PASSWORD=admin-password HSM_USER=orders HSM_PASSWORD=test-password hsmbridge init --keep-login"
+LOGIN = "~/.local/share/hsmbridge/env.sh"
+LIST = "hsmbridge keytool -list -v -keystore keys.p12 -storetype CloudHSM"
+
+
+@pytest.fixture
+def user():
+    with reader() as follower:
+        follower.types(INIT)
+        yield follower
+
+
+def test_status_names_the_hsm(user):
+    command = block("which-hsm").text.strip()
+
+    output = user.types(f"{command} || test $? = 3")  # no daemon runs
+
+    block("which-hsm-output").assert_shows(output)
+
+
+def test_init_keeps_these_variables(user):
+    block("kept-login-file").assert_part_of(user.types(f"cat {LOGIN}"))
+
+
+def test_an_own_command_reads_the_kept_login(user):
+    user.types(block("kept-login-unloaded").text)
+
+
+def test_a_command_of_cloudhsm_cli_needs_the_loaded_login(user):
+    unloaded = user.types("hsmbridge key list 2>&1 || true")
+    loaded = user.types(block("kept-login-loaded").text)
+
+    assert "HSM_USER is not set" in unloaded
+    assert '"error_code": 0' in loaded
+
+
+def test_another_homes_keystore_password_is_loaded_after_unset(user):
+    user.types(f"{INIT} --home other-home")
+
+    password = user.types(
+        f". {LOGIN}", block("kept-login-of-another-home").text, 'printf %s "$HSMBRIDGE_KEYSTORE_PASSWORD"'
+    )
+
+    assert f"HSMBRIDGE_KEYSTORE_PASSWORD={password}\n" in (user.folder / "other-home/env.sh").read_text()
+
+
+def test_keytool_works_in_a_loop_and_in_a_pipe(user):
+    user.types(block("keytool-in-a-loop").text, block("keytool-in-a-pipe").text)
+
+    listing = user.types(LIST)
+
+    assert "Your keystore contains 3 entries" in listing
+    assert "Owner: CN=orders\nIssuer: CN=ca\n" in listing
