@@ -32,6 +32,7 @@ def test_every_folder_is_listed():
 @pytest.mark.parametrize(
     "file",
     [
+        "docs/testing/builds.md",
         "docs/testing/junit.md",
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",

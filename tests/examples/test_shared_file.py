@@ -5,9 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from support.docs.first_test import with_repository
 from support.docs.pages import block
 from support.examples.builds import Project, entries_of, project_of
 from support.examples.projects import output_of
+from support.examples.publishing import published
 from support.machine import TWIN
 from support.needs import needs
 
@@ -43,6 +45,10 @@ environment-login = app
 import.test-keys.p12 = changeit
 twin = production
 """
+OTHER_PROJECT = """
+plugins { java }
+repositories { maven("../../../dist/maven"); mavenCentral() }
+"""
 
 
 def outcomes_of(project: Project) -> dict[str, str]:
@@ -58,6 +64,34 @@ def test_the_example_passes_with_the_jar_of_its_support_module(tmp_path_factory)
     assert outcomes_of(project) == {UNIT_TEST: "passed", INTEGRATION_TEST: "passed"}
     assert not project.has_reached_aws()
     assert output.count(PASSES) == 2, output
+
+
+def project_of_the_page(factory: pytest.TempPathFactory) -> Project:
+    """Return the example's two modules, with the parent and the support module that builds.md prints."""
+    project = project_of("modules", factory)
+    project.write("pom.xml", with_repository(block("modules-parent-pom").text, published(factory)))
+    project.write("test-support/pom.xml", block("test-support-pom").text)
+    project.edit("signing/pom.xml", "${cloudhsm.version}", "5.18.0-stand-in")
+    return project
+
+
+def test_the_poms_of_the_page_share_the_file_with_surefire_and_failsafe(tmp_path_factory):
+    project = project_of_the_page(tmp_path_factory)
+    project.write("signing/target/test-classes/hsmbridge.properties", "# What a build before the move has left")
+
+    output = output_of(project.build_as(block("modules-run")))
+
+    assert outcomes_of(project) == {UNIT_TEST: "passed", INTEGRATION_TEST: "passed"}
+    assert not project.has_reached_aws()
+    assert output.count(PASSES) == 2, output
+
+
+def test_the_page_tests_one_module_without_installing_the_others(tmp_path_factory):
+    project = project_of_the_page(tmp_path_factory)
+
+    output_of(project.build_as(block("one-module-run")))
+
+    assert outcomes_of(project) == {UNIT_TEST: "passed"}
 
 
 def test_mvn_test_reads_the_folder_and_a_module_with_its_own_file_names_the_path(tmp_path_factory):
@@ -101,16 +135,7 @@ def test_gradles_suites_projects_and_forks_share_the_test_fixtures(tmp_path_fact
     project.write("src/integrationTest/java/ForkedIT.java", FINDS_KEYS % "ForkedIT")
     project.append("settings.gradle.kts", 'include("other")')
     project.write("other/src/test/java/OtherTest.java", FINDS_KEYS % "OtherTest")
-    project.write(
-        "other/build.gradle.kts",
-        """
-        plugins { java }
-        repositories { maven("../../../dist/maven"); mavenCentral() }
-        dependencies { testImplementation(testFixtures(project(":"))) }
-        configurations.testRuntimeClasspath { exclude(group = "com.amazonaws", module = "cloudhsm") }
-        tasks.test { useJUnitPlatform() }
-        """,
-    )
+    project.write("other/build.gradle.kts", OTHER_PROJECT + block("gradle-other-project").text)
 
     output = output_of(project.gradle("test", "integrationTest", "--max-workers=2", "--warning-mode=fail"))
 

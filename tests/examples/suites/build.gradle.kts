@@ -15,6 +15,7 @@ dependencies {
 }
 
 testing.suites {
+  // The suite "test" gets the test fixtures by itself. Each other suite must ask for them.
   register<JvmTestSuite>("integrationTest") {
     dependencies {
       implementation(project())
@@ -22,6 +23,7 @@ testing.suites {
     }
   }
 
+  // All suites run without AWS's jar.
   withType<JvmTestSuite>().configureEach {
     useJUnitJupiter()
     configurations.named(sources.runtimeClasspathConfigurationName) {

@@ -10,6 +10,7 @@ from support.docs.pages import block
 BUILDS = {"pom.xml": block("first-pom"), "build.gradle": block("first-gradle-build")}
 REFUSED_ALGORITHM = "SHA256withECDSAinP1363Format"
 
+_ALL_BUILDS = {**BUILDS, "build.gradle.kts": block("first-kotlin-build")}
 _SHOWN_REPOSITORY = "file:///path/to/hsmbridge/dist/maven"
 _SIGNER = """\
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
@@ -31,17 +32,21 @@ class Signer {
 _TEST = "public class SignerTest { @%s public void signs() throws Exception { Signer.sign(); } }"
 
 
+def with_repository(build: str, repository: Path) -> str:
+    """Return a build of the manual with the URL that its reader is told to put in."""
+    assert _SHOWN_REPOSITORY in build
+
+    # Gradle refuses a space in a URL. An umlaut can stay as it is.
+    url = "file:///" + repository.as_posix().removeprefix("/").replace(" ", "%20")
+    return build.replace(_SHOWN_REPOSITORY, url)
+
+
 def write_project(
     folder: Path, build_file: str, repository: Path, annotation: str = "org.junit.jupiter.api.Test"
 ) -> None:
-    """Write an application with its own login, one of the page's BUILDS and the page's file."""
-    build = BUILDS[build_file].text
-    assert _SHOWN_REPOSITORY in build
-    # Gradle refuses a space in a URL. An umlaut can stay as it is.
-    url = "file:///" + repository.as_posix().removeprefix("/").replace(" ", "%20")
-
+    """Write an application with its own login, the page's build of that name and the page's file."""
     files = {
-        build_file: build.replace(_SHOWN_REPOSITORY, url),
+        build_file: with_repository(_ALL_BUILDS[build_file].text, repository),
         "src/test/resources/hsmbridge.properties": block("first-file").text,
         "src/test/java/Signer.java": _SIGNER % REFUSED_ALGORITHM,
         "src/test/java/SignerTest.java": _TEST % annotation,
