@@ -1,6 +1,6 @@
 /**
  * The extension for JUnit 5 and 6: {@link io.hsmbridge.junit.CloudHsmTest} gives tests an emulated
- * AWS CloudHSM, and fails those that would fail in production.
+ * AWS CloudHSM, and fails those that would fail in production. The guide is docs/testing/junit.md.
  *
  * <h2>The file hsmbridge.properties</h2>
  *
@@ -9,12 +9,14 @@
  * keys or files. The application's provider stays registered and logged in. If a later test runs
  * the start-up code again, its provider replaces the old one, and its login succeeds.
  *
- * <p>The first such file on the class path counts. It may be in another module's jar, with the
- * keystores and twins that it names; see docs/testing/builds.md#share-one-file.
+ * <p>Tests read the first {@code hsmbridge.properties} on their class path. It may be in another
+ * module's jar, with the keystores and twins that it names; see
+ * docs/testing/builds.md#share-one-file.
  *
- * <p>At a path that the file chooses, hsmbridge never overwrites what it has not written. A second
- * fork waits three seconds for such a path, and then fails. The system properties work with any
- * number of forks.
+ * <p>A line such as {@code keystore = target/keys.p12} chooses a path for one of hsmbridge's files.
+ * hsmbridge never overwrites a file there that it has not written. Only one JVM at a time can use
+ * the path: a second fork waits three seconds for it, and then fails. With several forks, read the
+ * path from a system property such as {@code hsmbridge.keystore} instead.
  *
  * <p>Tests never connect to a real cluster. They connect only to an hsmbridge that they have
  * started, that has hsmbridge's own CA, or that hsmbridge's variables name.
@@ -36,12 +38,17 @@
  *
  * <h2>Frameworks</h2>
  *
- * <p>All of Spring's contexts share the HSM of the file. A class that describes another cluster
- * gets another context, whose HSM lasts as long as Spring caches it. When Spring pauses, resumes or
- * evicts a context, its beans work on their own HSM, with the findings that their test class has
- * accepted or expected. Any other finding fails the running test if that shares the HSM, and
- * otherwise the run. If a finding stops Spring's start, Maven prints it at the end, below "There
- * was an error in the forked process".
+ * <p>All of Spring's contexts share the HSM of {@code hsmbridge.properties}. A test class whose
+ * annotation describes another cluster gets another context. The HSM of that context lasts as long
+ * as Spring caches the context.
+ *
+ * <p>Spring may pause, resume or evict a context while another test class runs. The beans of that
+ * context then still use their own HSM, and the findings that their own test class has accepted or
+ * expected still pass. Any other finding fails the running test if that test uses the same HSM.
+ * Otherwise it fails the run.
+ *
+ * <p>If a finding stops Spring's start, Maven prints the finding at the end, below "There was an
+ * error in the forked process".
  *
  * <p>Quarkus starts one application for all classes, so describe the cluster only in the file.
  *
