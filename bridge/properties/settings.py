@@ -54,8 +54,7 @@ class Setting:
     Attributes:
         key: with ``.NAME``, ``.LABEL`` or ``.FILE`` if there is a line for each of several. Only a NAME ignores case.
         parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
-        example: a line for the manual and for errors.
-        meaning: for the manual's table.
+        example: a line for errors.
         needs_files: whether a line asks for the machine's files, and so for an HSM before the first test. Java must
             know that before it starts this reader, so ``properties.late`` in rules.properties lists the other keys.
         parses_blank: whether a value counts even if it is empty, or looks like a comment.
@@ -65,7 +64,6 @@ class Setting:
     key: str
     parse: Callable[[Entry], object]
     example: str
-    meaning: str
     _: KW_ONLY
     needs_files: bool
     parses_blank: bool = False
@@ -165,15 +163,12 @@ def _chosen_path(entry: Entry) -> NamedPath | None:
     return NamedPath(entry.line, absolute_path(entry.path))
 
 
-def _machine_file(key: str, path: str, what: str) -> Setting:
-    return Setting(
-        key, _chosen_path, f"{key} = {path}", f"a path for {what}", needs_files=True, remarks=remarks.on_paths
-    )
+def _machine_file(key: str, path: str) -> Setting:
+    return Setting(key, _chosen_path, f"{key} = {path}", needs_files=True, remarks=remarks.on_paths)
 
 
-def _password_of(key: str, what: str) -> Setting:
-    meaning = f"the password of {what}; by default any password opens it"
-    return Setting(key, _store_password, f"{key} = changeit", meaning, needs_files=True, parses_blank=True)
+def _password_of(key: str) -> Setting:
+    return Setting(key, _store_password, f"{key} = changeit", needs_files=True, parses_blank=True)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -187,65 +182,19 @@ class Properties:
     """The remarks of its lines, as messages."""
 
     hsm_type: Annotated[
-        HsmType | None,
-        Setting(
-            "hsm-type",
-            partial(_member, HsmType),
-            "hsm-type = hsm2m.medium",
-            "the type, hsm1.medium or hsm2m.medium; by default the twin's, or hsm2m.medium",
-            needs_files=False,
-        ),
+        HsmType | None, Setting("hsm-type", partial(_member, HsmType), "hsm-type = hsm2m.medium", needs_files=False)
     ] = None
-    mode: Annotated[
-        Mode | None,
-        Setting(
-            "mode",
-            partial(_member, Mode),
-            "mode = fips",
-            "the mode; by default the twin's, or non-fips; an hsm1.medium is always in FIPS mode",
-            needs_files=False,
-        ),
-    ] = None
-    hsms: Annotated[
-        int | None,
-        Setting(
-            "hsms",
-            _hsms,
-            "hsms = 3",
-            "the number of HSMs; by default the twin's, or two if strict, or one",
-            needs_files=False,
-        ),
-    ] = None
+    mode: Annotated[Mode | None, Setting("mode", partial(_member, Mode), "mode = fips", needs_files=False)] = None
+    hsms: Annotated[int | None, Setting("hsms", _hsms, "hsms = 3", needs_files=False)] = None
     twin: Annotated[
-        Sequence[NamedPath],
-        Setting(
-            "twin",
-            _twin,
-            "twin = production",
-            "the files or folders of a twin; in the file, with commas",
-            needs_files=False,
-            remarks=remarks.on_paths,
-        ),
+        Sequence[NamedPath], Setting("twin", _twin, "twin = production", needs_files=False, remarks=remarks.on_paths)
     ] = ()
     users: Annotated[
-        Mapping[str, str],
-        Setting(
-            "user.NAME",
-            _user,
-            "user.orders = test-password",
-            "a crypto user with a password; the first one is the default user",
-            needs_files=False,
-        ),
+        Mapping[str, str], Setting("user.NAME", _user, "user.orders = test-password", needs_files=False)
     ] = field(default_factory=dict)
     environment_login: Annotated[
         str,
-        Setting(
-            "environment-login",
-            lambda entry: entry.word.lower(),
-            "environment-login = orders",
-            "the user in production's `HSM_USER`, who becomes the default user; JUnit ignores the real variables",
-            needs_files=False,
-        ),
+        Setting("environment-login", lambda entry: entry.word.lower(), "environment-login = orders", needs_files=False),
     ] = ""
     keys: Annotated[
         Mapping[str, KeyLine],
@@ -253,7 +202,6 @@ class Properties:
             "key.LABEL",
             lambda entry: parse_key(entry.line, entry.name, entry.value),
             "key.receipts = ec secp256r1",
-            "a secret key, or a pair with a certificate",
             needs_files=True,
             remarks=remarks.on_subject,
         ),
@@ -261,33 +209,15 @@ class Properties:
     imports: Annotated[
         Mapping[str, Import],
         Setting(
-            "import.FILE",
-            _import,
-            "import.test-keys.p12 = changeit",
-            "a keystore or key file, with its password",
-            needs_files=True,
-            remarks=remarks.on_file_name,
+            "import.FILE", _import, "import.test-keys.p12 = changeit", needs_files=True, remarks=remarks.on_file_name
         ),
     ] = field(default_factory=dict)
     labels: Annotated[
-        Mapping[str, LabelLine],
-        Setting(
-            "label.FILE",
-            _label,
-            "label.test-keys.p12 = signer",
-            "another label for an imported key",
-            needs_files=True,
-        ),
+        Mapping[str, LabelLine], Setting("label.FILE", _label, "label.test-keys.p12 = signer", needs_files=True)
     ] = field(default_factory=dict)
     key_passwords: Annotated[
         Mapping[str, Sequence[str]],
-        Setting(
-            "key-password.LABEL",
-            _key_password,
-            "key-password.signer = changeit",
-            "the password of an imported key, if it has its own",
-            needs_files=True,
-        ),
+        Setting("key-password.LABEL", _key_password, "key-password.signer = changeit", needs_files=True),
     ] = field(default_factory=dict)
     certificates: Annotated[
         Mapping[str, CertificateLine],
@@ -295,7 +225,6 @@ class Properties:
             "certificate.LABEL",
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
-            "a new certificate for an imported pair or a twin's; the label `*` means all pairs without one",
             needs_files=True,
             remarks=remarks.on_subject,
         ),
@@ -303,11 +232,7 @@ class Properties:
     jce: Annotated[
         Options,
         Setting(
-            "configure-jce",
-            partial(_switches, "jce"),
-            "configure-jce = --enable-ecdh-without-kdf",
-            "the switches that production gives `configure-jce`",
-            needs_files=False,
+            "configure-jce", partial(_switches, "jce"), "configure-jce = --enable-ecdh-without-kdf", needs_files=False
         ),
     ] = field(default_factory=dict)
     pkcs11: Annotated[
@@ -316,52 +241,27 @@ class Properties:
             "configure-pkcs11",
             partial(_switches, "pkcs11"),
             "configure-pkcs11 = --enable-certificate-storage",
-            "the switches of `configure-pkcs11`; by default those of `configure-jce`",
             needs_files=True,
             parses_blank=True,
         ),
     ] = None
-    keystore_password: Annotated[str, _password_of("keystore-password", "the keystore file")] = ""
-    truststore_password: Annotated[str, _password_of("truststore-password", "the trust store")] = ""
-    keystore: Annotated[NamedPath | None, _machine_file("keystore", "target/keys.p12", "the keystore file")] = None
-    truststore: Annotated[NamedPath | None, _machine_file("truststore", "target/trust.p12", "the trust store")] = None
-    ca: Annotated[NamedPath | None, _machine_file("ca", "target/ca.pem", "the CA in PEM")] = None
-    pkcs11_library: Annotated[
-        NamedPath | None, _machine_file("pkcs11-library", "target/libcloudhsm_pkcs11.so", "the PKCS#11 library")
-    ] = None
-    sunpkcs11_config: Annotated[
-        NamedPath | None, _machine_file("sunpkcs11-config", "target/pkcs11.cfg", "the configuration of SunPKCS11")
-    ] = None
+    keystore_password: Annotated[str, _password_of("keystore-password")] = ""
+    truststore_password: Annotated[str, _password_of("truststore-password")] = ""
+    keystore: Annotated[NamedPath | None, _machine_file("keystore", "target/keys.p12")] = None
+    truststore: Annotated[NamedPath | None, _machine_file("truststore", "target/trust.p12")] = None
+    ca: Annotated[NamedPath | None, _machine_file("ca", "target/ca.pem")] = None
+    pkcs11_library: Annotated[NamedPath | None, _machine_file("pkcs11-library", "target/libcloudhsm_pkcs11.so")] = None
+    sunpkcs11_config: Annotated[NamedPath | None, _machine_file("sunpkcs11-config", "target/pkcs11.cfg")] = None
     accepted: Annotated[
         Mapping[str, str],
-        Setting(
-            "accept.NAME",
-            _reason,
-            "accept.ecdsa-p1363 = Only the demo uses it",
-            "an accepted finding, and why",
-            needs_files=False,
-        ),
+        Setting("accept.NAME", _reason, "accept.ecdsa-p1363 = Only the demo uses it", needs_files=False),
     ] = field(default_factory=dict)
     expected: Annotated[
-        Mapping[str, str],
-        Setting(
-            "expect.NAME",
-            _reason,
-            "expect.hkdf = The library probes for it",
-            "an expected refusal, and why",
-            needs_files=False,
-        ),
+        Mapping[str, str], Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", needs_files=False)
     ] = field(default_factory=dict)
-    fail_on: Annotated[
-        FailOn,
-        Setting(
-            "fail-on",
-            partial(_member, FailOn),
-            "fail-on = fails",
-            "which findings fail a test: `may-fail` (possible failures too), `fails` (only certain ones) or `never`",
-            needs_files=False,
-        ),
-    ] = FailOn.MAY_FAIL
+    fail_on: Annotated[FailOn, Setting("fail-on", partial(_member, FailOn), "fail-on = fails", needs_files=False)] = (
+        FailOn.MAY_FAIL
+    )
 
     @property
     def default_user(self) -> str | None:

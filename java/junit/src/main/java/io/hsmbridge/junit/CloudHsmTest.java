@@ -74,7 +74,8 @@ public @interface CloudHsmTest {
   /**
    * The type of the HSMs.
    *
-   * @return {@code hsm2m.medium} or {@code hsm1.medium}; by default the twin's, or the former
+   * @return {@code hsm2m.medium} or {@code hsm1.medium}. The default is the twin's type, or
+   *     {@code hsm2m.medium} without a twin.
    */
   String hsmType() default "";
 
@@ -89,7 +90,8 @@ public @interface CloudHsmTest {
   /**
    * The number of HSMs.
    *
-   * @return 1 to 28; by default the twin's, or two if the cluster is strict, or else one
+   * @return 1 to 28. The default is the twin's number. Without a twin, it is two in the strict mode,
+   *     and otherwise one.
    */
   int hsms() default 0;
 
