@@ -181,6 +181,9 @@ class Properties:
     warnings: Sequence[str] = ()
     """The remarks of its lines, as messages."""
 
+    takes_nameless_key: bool = True
+    """Whether a line ``key.1`` takes an imported key without a name. Version 0.7.0 gave that line a random key."""
+
     hsm_type: Annotated[
         HsmType | None, Setting("hsm-type", partial(_member, HsmType), "hsm-type = hsm2m.medium", needs_files=False)
     ] = None

@@ -88,6 +88,9 @@ def with_java_alias(
     imported: Mapping[GivenKey, Line], planned: Sequence[PlannedKey], properties: Properties, differences: Differences
 ) -> Mapping[GivenKey, Line]:
     """Give a line ``key.1`` the only key of its kind that has no name, neither in its file nor in another line."""
+    if not properties.takes_nameless_key:
+        return imported
+
     line = properties.keys.get(_JAVA_ALIAS)
     nameless = [key for key in imported if key.is_nameless]
     if line is None or not nameless or any(key.names[0] == _JAVA_ALIAS for key in imported):

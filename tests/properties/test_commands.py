@@ -1,11 +1,17 @@
 """``hsmbridge init`` and the container take the file of the tests."""
 
 import json
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.cli.commands.aws.first_cluster import make_ready
+from bridge.cli.commands.aws.model import load_first_cluster, save_first_cluster
 from bridge.cli.session.login_file import read_login
 from bridge.engine import HsmError
 from support.cli.command import answer, process, run
@@ -103,6 +109,24 @@ def test_a_volume_starts_again_with_the_same_keys_and_refuses_others(save, tmp_p
 
     with pytest.raises(HsmError, match="was created with --properties of content"):
         make_ready(home, properties=str(save(FILE.replace(" owner=batch", ""))))
+
+
+def test_a_volume_of_version_0_7_starts_although_its_key_1_is_random(save, tmp_path):
+    home = tmp_path / "home"
+    key = ec.derive_private_key(7, ec.SECP256R1())
+    Path("resources/shop.pem").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+    file = str(save("import.shop.pem =\nkey.1 = ec secp256r1"))
+    make_ready(home, properties=file)
+    with closing(Records(aws_folder(home) / DATABASE)) as records:
+        first = load_first_cluster(records)
+        # Version 0.7.0 has stored these for the same files.
+        first["shape"] |= {"twin": "of content a572effcbd63", "properties": "of content 5504bec93504"}
+        save_first_cluster(records, first)
+
+    make_ready(home, properties=file)
+
+    with pytest.raises(HsmError, match="was created with --properties of content 5504bec93504"):
+        make_ready(home, properties=str(save("import.shop.pem =\nkey.1 = ec secp384r1")))
 
 
 def test_a_volume_compares_the_dates_of_certificates_as_they_are_written(save, tmp_path):

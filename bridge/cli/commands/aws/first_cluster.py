@@ -77,7 +77,7 @@ def make_ready(
     plan = replace(plan, hsms=hsms)
     shape = Shape(twin=_digest(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
     if properties:
-        shape["properties"] = _digest(plan, *_declarations(plan)) or ""
+        shape["properties"] = _digest_of_properties(plan)
         specified |= {"properties", "hsm_type", "mode"}
 
     ca = read_customer_ca(ca_cert, ca_key)
@@ -96,6 +96,12 @@ def make_ready(
 
         first = load_first_cluster(records)
         if _has_had_cluster(first, homes, records):
+            if properties and first and first.get("shape", _DEFAULT_SHAPE).get("properties") != shape["properties"]:
+                # Version 0.7.0 read a line key.1 in another way, and its volumes must still start.
+                earlier = plan_of(files, properties=replace(plan.properties, takes_nameless_key=False), **options)
+                shape["twin"] = _digest(earlier)
+                shape["properties"] = _digest_of_properties(earlier)
+
             requested = {name: value for name, value in shape.items() if name in specified}
             if cluster_id:
                 requested["cluster_id"] = cluster_id
@@ -135,6 +141,10 @@ def _has_had_cluster(first: FirstCluster | None, homes: Homes, records: Records)
     if first:
         return first["ready"]
     return bool(homes.all()) or any(records.scan(CLUSTER))
+
+
+def _digest_of_properties(plan: Plan) -> str:
+    return _digest(plan, *_declarations(plan)) or ""
 
 
 def _declarations(plan: Plan) -> list[str]:
