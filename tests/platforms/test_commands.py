@@ -176,6 +176,7 @@ def test_every_command_has_its_help():
 def test_init_prints_lines_for_powershell(folder, login):
     output = hsmbridge("init", "--keep-login").stdout
 
+    assert f"The login is in {folder / 'home' / 'env.sh'}, " in output
     assert f"  Get-Content -LiteralPath '{folder / 'home' / 'env.ps1'}' | Invoke-Expression\n" in output
     assert " -dname CN=signer `\n" in output
     assert "$env:HSM_PASSWORD = 'J' + [char]0x00f6 + 'rg''s password'\n" in Path("home/env.ps1").read_text()

@@ -76,12 +76,11 @@ def init(properties: Path | None, **options: Any) -> None:
 
 
 def _show_login(created: NewHome, login: Path) -> None:
-    script = SHELL.script(login)
-    click.echo(f"The login is in {printable(script)}, which only you can read, with a password for keystore files.")
+    click.echo(f"The login is in {printable(login)}, which only you can read, with a password for keystore files.")
     if created.files:
         click.echo(f"It also sets {', '.join(variables_of(created.files))}.")
     click.echo("hsmbridge's own commands use it. Only for plain java and the commands of cloudhsm-cli, load it with:")
-    click.echo(f"  {SHELL.read_script(script)}")
+    click.echo(f"  {SHELL.read_script(login)}")
 
 
 def _variables(created: NewHome) -> list[str]:
