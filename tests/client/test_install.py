@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import socket
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -14,6 +15,8 @@ from support.aws.container import Container
 from support.aws.served import Served
 from support.cli.command import process, run
 from support.client_trees import COMPONENTS, Tree
+from support.docs.messages import quoted
+from support.needs import needs
 
 
 def install(prefix: Path, *options: object, **variables: str):
@@ -169,6 +172,16 @@ def test_a_server_hands_out_a_tree_for_other_containers(tmp_path):
 
     other = process(tmp_path / "h", {}, "aws", "--ready", "--cluster-id", "cluster-bbbbbbbbbbb")
     assert "was created with --cluster-id cluster-abcdefghijk, not cluster-bbbbbbbbbbb" in other.stderr
+
+
+@needs("root")
+def test_another_user_cannot_change_the_modes_in_that_tree(tmp_path):
+    with Container(tmp_path / "h", "--client", str(tmp_path / "volume")):
+        chmod = ["chmod", "600", "customerCA.crt"]
+        as_nobody = {"user": "nobody", "env": {"LC_ALL": "C"}}
+        ran = subprocess.run(chmod, cwd=tmp_path / "volume/etc", capture_output=True, text=True, **as_nobody)
+
+    quoted("Operation not permitted").assert_in(ran.stderr)
 
 
 def test_an_identifier_has_the_form_of_aws(tmp_path):

@@ -6,6 +6,7 @@ from collections.abc import Callable
 import pytest
 
 from support.client_trees import COMPONENTS, PIN, Ran, Tree
+from support.docs.messages import quoted
 from support.ports import free_port
 
 
@@ -77,7 +78,7 @@ def test_a_missing_ca(tree, component, start):
 def test_a_foreign_ca(tree, component, start, strict):
     shutil.copy(strict.ca, tree.ca)
     message = failure(start(tree))
-    assert f"The HSM's certificate is not from the CA in {tree.ca}. Copy" in message
+    assert quoted("The HSM's certificate is not from the CA").text + f" in {tree.ca}. Copy" in message
     assert "a new container of hsmbridge in HSMBRIDGE_CA_CERT and HSMBRIDGE_CA_KEY" in message
 
 

@@ -8,6 +8,7 @@ import pytest
 from bridge.jvm import find_jdk
 from bridge.production.collection import collect
 from support.client_trees import Tree, running_cluster
+from support.docs.messages import quoted
 from support.jdk_choice import jdks
 from support.short_lived import QUICK_START
 
@@ -123,7 +124,7 @@ def test_a_failure_is_logged_once_and_removes_only_the_provider(jvm):
     first, second, *others = jvm.outcomes("keystore", "keystore", "providers", "tls", HSM_USER="nobody")
 
     assert re.match(r".*KeyStoreException: CLOUDHSM not found <- .*no crypto-user 'nobody'", first)
-    assert "CLOUDHSM not found" in second
+    quoted("CLOUDHSM not found").assert_in(second)
     assert others == ["", "OK"]
     assert jvm.tree.log("jce").count("There is no provider CloudHSM") == 1
 
@@ -153,7 +154,7 @@ def test_an_unusable_default_handler_is_named(jvm, name):
 def test_a_login_is_refused_beside_system_credentials(jvm):
     jvm.register(last=(PROVIDER,))
 
-    assert "Explict login unavailable" in jvm.outcomes("login")[0]
+    quoted("Explict login unavailable").assert_in(jvm.outcomes("login")[0])
 
 
 def test_a_login_without_an_hsm_throws_a_login_exception(new_tree, classes):

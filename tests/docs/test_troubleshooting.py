@@ -1,61 +1,50 @@
-"""The messages that the page for trouble quotes are still those of the sources."""
+"""Each message that the page for trouble quotes has a test that makes a program print it."""
 
-import re
+import ast
+import shutil
+import subprocess
+from functools import cache
 
-from support.docs.pages import text_of
-from support.paths import ROOT
+import pytest
 
-SOURCES = ("bridge/**/*.py", "bridge/**/*.properties", "bridge/**/*.h", "java/**/src/main/**/*.java")
+from support.docs.messages import Message, messages, quoted
+from support.paths import TESTS
 
-OF_OTHER_PROGRAMS = {
-    # The shell
-    "command not found",
-    "Operation not permitted",
-    # The JDK
-    "Cannot find environment variable",
-    "Certificate chain not found for",
-    "CLOUDHSM not found",
-    "Could not initialize class com.cavium.…",
-    "FindException: Module … not found",
+NOT_WITH_OPENJDK = {
+    # Only Oracle's JDK checks a provider's signature. The words are those of javax.crypto.Cipher in both JDKs.
     "JCE cannot authenticate the provider CloudHSM",
-    "no such provider: CloudHSM",
-    "NoClassDefFoundError",
-    "NoSuchMethodError",
-    "package com.amazonaws.cloudhsm.jce.provider does not exist",
-    "PKIX path building failed",
-    "Unknown Entry Type",
-    "UnsatisfiedLinkError",
-    # Maven, Gradle and JUnit
-    "Could not complete execution",
-    "Could not execute test class",
-    "Could not find artifact io.hsmbridge",
-    "Dynamic test descriptors must not declare exclusive resources",
-    "failed to discover tests",
-    "No ParameterResolver",
-    "Tests run: 0",
-    "There was an error in the forked process",
-    # Nimbus
-    '"bigInt" is null',
-    # The AWS CLI
-    "Could not connect to the endpoint URL",
-    "Unable to locate credentials",
-    "You must specify a region",
 }
 
 
-def quoted_messages() -> set[str]:
-    """Return the code in the first column of each table."""
-    cells = re.findall(r"(?m)^\|([^|]*)\|", text_of("docs/troubleshooting.md"))
-    return {message for cell in cells for message in re.findall(r"`([^`]+)`", cell)}
+@cache
+def messages_in_tests() -> set[str]:
+    """Return the text of each call of ``quoted``."""
+    sources = (file.read_text(encoding="utf-8") for file in TESTS.rglob("test_*.py"))
+    trees = (ast.parse(source) for source in sources if "support.docs.messages" in source)
+    calls = (node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call))
+    return {ast.literal_eval(call.args[0]) for call in calls if ast.unparse(call.func) == "quoted"}
 
 
-def test_hsmbridges_own_messages_are_in_its_sources():
-    sources = "\n".join(file.read_text(encoding="utf-8") for pattern in SOURCES for file in ROOT.glob(pattern))
-    own = quoted_messages() - OF_OTHER_PROGRAMS
-
-    assert own != set()
-    assert {message for message in own if message not in sources} == set()
+def test_each_message_has_a_test():
+    assert messages() - messages_in_tests() == NOT_WITH_OPENJDK
 
 
-def test_the_page_still_quotes_each_message_that_is_exempt():
-    assert OF_OTHER_PROGRAMS - quoted_messages() == set()
+def test_the_page_has_each_message_that_a_test_names():
+    """Otherwise only the slow tests would notice."""
+    assert messages_in_tests() - messages() == set()
+
+
+def test_a_message_is_found_only_within_one_line():
+    message = Message("Module … not found")
+
+    message.assert_in("Error\nFindException: Module cloudhsm not found, required by signing")
+    with pytest.raises(AssertionError):
+        message.assert_in("Module cloudhsm\nnot found")
+
+
+def test_a_shell_outside_the_virtual_environment_lacks_the_command(tmp_path):
+    shell = [shutil.which("bash"), "-c", "hsmbridge status"]
+
+    ran = subprocess.run(shell, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=False)
+
+    quoted("command not found").assert_in(ran.stderr)

@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from support.docs.first_test import BUILDS, write_project
+from support.docs.messages import quoted
 from support.docs.pages import block
 from support.docs.steps import steps
 from support.examples.builds import Project
@@ -81,6 +82,8 @@ def test_a_finding_in_a_test_of_junit_4_fails_the_build_at_its_end(build_file, t
 
     assert "SignerTest.signs: This would fail in production." in log
     assert ("the plugin test-retry has hidden" in log) is (build_file == "build.gradle")
+    assert quoted("Could not complete execution").is_in(log) is (build_file == "build.gradle")
+    assert quoted("There was an error in the forked process").is_in(log) is (build_file == "pom.xml")
 
 
 @needs("mvn")

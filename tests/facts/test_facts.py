@@ -11,6 +11,7 @@ from bridge.twin.plan import plan_of
 from facts.fact import Door, read
 from facts.worker import NotStarted, Worker
 from support.conformance import run
+from support.docs.messages import quoted
 from support.paths import ROOT
 from support.waiting import PATIENCE
 
@@ -32,6 +33,7 @@ def test_every_fact_holds(tmp_path: Path) -> None:
     ]
     (note,) = plan_of([tmp_path / "facts.json"]).notes
     assert "measured against hsmbridge itself" in note
+    quoted("CKR_TEMPLATE_INCOMPLETE").assert_in(read(ROOT / "tests/facts/pkcs11/rsa_key_without_exponent.c").prints)
 
 
 def test_the_compatibility_page_agrees_with_the_facts() -> None:

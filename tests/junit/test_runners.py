@@ -5,6 +5,7 @@ import re
 import pytest
 
 from junit.runs import HERE, JUnit, jars_of
+from support.docs.messages import quoted
 from support.needs import needs
 from support.short_lived import compile_java
 
@@ -65,6 +66,7 @@ def test_a_junit_that_refuses_the_locks_of_such_a_class_gets_a_remedy_that_works
     run = with_parameterized_classes("refusing_locks", compiled, tmp_path).run("Hashes", "Hashes$OnMethods")
 
     assert run.marks("Hashes") == {"": "F", "$OnMethods.hasBothProviders": "."}
+    quoted("Dynamic test descriptors must not declare exclusive resources").assert_in(run.traces["Hashes"][0])
     assert "hsmbridge: WARNING: This release of JUnit runs no @ParameterizedClass" in run.errors
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from bridge.jvm import find_jdk, jar_path
 from junit.runs import HERE, jars_of
+from support.docs.messages import quoted
 from support.needs import needs
 from support.short_lived import QUICK_START, compile_java, for_tool
 
@@ -21,8 +22,8 @@ SOURCES = HERE / "sdk3"
 PROVIDER = "com.cavium.provider.CaviumProvider"
 USES = ("new", "reflection", "login", "util", "key", "service")
 UNUSED = "-Dhsmbridge.sdk3.unused=true"
-REFUSED = "A class of com.cavium was used, and is refused"
-STOPPED = "has CaviumProvider, the provider of client SDK 3"
+REFUSED = quoted("A class of com.cavium was used").text + ", and is refused"
+STOPPED = quoted("has CaviumProvider").text + ", the provider of client SDK 3"
 
 
 @dataclass(frozen=True)
@@ -132,7 +133,7 @@ def test_a_use_is_refused_again(take):
     steps = take("check", "new", "login", "new", "login")
 
     assert "Could not initialize class com.cavium.provider.CaviumProvider" in steps.outcomes[3]
-    assert "Could not initialize class com.cavium.cfm2.LoginManager" in steps.outcomes[4]
+    assert quoted("Could not initialize class com.cavium").text + ".cfm2.LoginManager" in steps.outcomes[4]
     assert not steps.has_dialled
 
 

@@ -15,6 +15,7 @@ from bridge.server.daemon import Service
 from bridge.server.threaded_daemon import ThreadedDaemon
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.docs.messages import quoted
 from support.machine import TWIN
 from support.needs import needs
 
@@ -76,7 +77,7 @@ def test_a_module_with_its_own_file_is_told_that_other_jars_are_not_searched(jun
 
     run = with_support.run("Shared$WithTheFile", file="import.classpath:keys.p12 = changeit")
 
-    assert "The rest of the class path is not searched." in run.end
+    quoted("The rest of the class path is not searched").assert_in(run.end)
 
 
 def test_a_file_in_a_nested_jar_imports_from_the_working_directory(junit, keystore):
@@ -115,13 +116,16 @@ def test_a_suite_that_lacks_the_file_is_told_how_to_share_or_create_it(without_f
     (trace,) = without_file.traces[f"Shared$Lacking.{test}"]
     message = trace.partition("\n\tat ")[0]
 
+    quoted("is not on the class path of these tests").assert_in(message)
     assert IS_MISSING in message
     assert "docs/testing/builds.md#share-one-file" in message
     assert "src/test/resources" in message
 
 
 def test_junits_error_for_a_parameter_gets_that_cause_on_the_console(without_file):
-    assert "No ParameterResolver" in without_file.traces["Shared$Lacking.takesItsHsm"][0]
+    (trace,) = without_file.traces["Shared$Lacking.takesItsHsm"]
+
+    quoted("No ParameterResolver registered for parameter [io.hsmbridge.testing.TestHsm").assert_in(trace)
     assert f"as a parameter, but has none. {IS_MISSING}" in without_file.errors
 
 

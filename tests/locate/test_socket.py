@@ -19,6 +19,7 @@ from bridge.engine import ReturnCode
 from bridge.jvm import jar_path
 from support import forking
 from support.cli.command import ADMIN, ALICE, answer, clean_environment, run
+from support.docs.messages import quoted
 from support.jdk_choice import jdks
 from support.jvm.probe import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, short_copy
 from support.jvm.tools import NO_FILE, Tools
@@ -122,7 +123,7 @@ def test_hosted_jvm_uses_its_host_and_ignores_addresses(short_home, probe_classe
     assert made == "blue AES"
     assert found == "AES"
     assert RULE in refused
-    assert not_found.startswith("Key does not meet the availability requirements")
+    assert not_found.startswith(quoted("Key does not meet the availability requirements").text)
 
 
 def test_jar_needs_only_java_base_and_java_logging():

@@ -19,6 +19,7 @@ from bridge.store import open_home
 from bridge.store.home.stored_counts import clear_uses, read_uses
 from pkcs11 import debian13
 from support.cli import command
+from support.docs.messages import quoted
 from support.docs.pages import block
 from support.engine.samples import new_pair
 from support.needs import needs
@@ -71,7 +72,7 @@ def test_the_log_says_why_pkcs11_tool_cannot_generate_a_key(module):
 
     output = module.run(*tool, "--keypairgen", "--key-type", "EC:secp256r1", "--label", "opensc", code=1)
 
-    assert "CKR_ATTRIBUTE_VALUE_INVALID" in output
+    quoted("CKR_ATTRIBUTE_VALUE_INVALID").assert_in(output)
     assert "PRIVATE is true on all keys: leave it out. HSMBRIDGE_PKCS11=standard allows it." in output
 
 

@@ -20,6 +20,7 @@ from bridge.jvm import jar_path
 from bridge.runtime import MARKER
 from runtime_builder.archive import FOLDER, write_jar
 from runtime_builder.platforms import BY_CLASSIFIER, this_platform
+from support.docs.messages import quoted
 from support.jvm.runtime import JAVA, class_path
 from support.mounting import USER_NAMESPACE, mount_namespace
 from support.needs import needs
@@ -115,6 +116,18 @@ def test_a_runtime_that_does_not_fit_is_refused_unless_a_command_is_installed(ma
     printed = machine.run(command)
     assert f"WARNING: Using {installed}, because the runtime on the class path has the version 0.1" in printed
     assert printed.endswith(f"\n{installed}")
+
+
+def test_the_runtime_of_another_platform_is_refused(machine):
+    other = next(classifier for classifier in BY_CLASSIFIER if classifier != HERE)
+
+    quoted("the class path has no runtime for").assert_in(machine.run(machine.command(machine.jar(classifier=other))))
+
+
+def test_a_cache_that_cannot_be_created_is_named(machine):
+    printed = machine.run(machine.command(machine.jar()), HSMBRIDGE_CACHE=f"{machine.folder}/hsmbridge.jar/cache")
+
+    quoted("runtime cannot be unpacked into").assert_in(printed)
 
 
 def test_a_python_of_windows_gets_the_arguments_that_run_the_command(machine):

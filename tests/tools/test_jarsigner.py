@@ -2,6 +2,7 @@
 
 import pytest
 
+from support.docs.messages import quoted
 from support.jvm.tools import STORE, STOREPASS
 
 
@@ -23,7 +24,7 @@ def test_missing_store_type_gets_a_remedy(any_tools, authority):
     tools = any_tools
     tools.make_signer(authority)
     output = tools.jarsigner("-keystore", "keys.p12", "-storepass", STOREPASS, tools.make_jar(), "signer", code=1)
-    assert "Certificate chain not found for: signer" in output
+    assert quoted("Certificate chain not found for").text + ": signer" in output
     assert "hsmbridge: With -storetype CloudHSM" in output
 
 

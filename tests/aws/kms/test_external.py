@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 from botocore.awsrequest import AWSPreparedRequest, AWSResponse
+from botocore.exceptions import ClientError
 from botocore.httpsession import URLLib3Session
 
 from aws.kms.calls import connect_store, decrypt, describe_store, encrypt, refused, state
@@ -25,6 +26,7 @@ from support.aws.account import DAY
 from support.aws.customer import Customer
 from support.aws.xks_proxy import Running
 from support.cli.command import ALICE, run
+from support.docs.messages import quoted
 from support.waiting import PATIENCE
 
 CONTEXT = {"Team": "blue"}
@@ -139,6 +141,18 @@ def test_a_key_from_before_0_3_0_still_decrypts_and_now_encrypts_twice(region, k
     region.clock.move(7 * DAY)
     kms.connect_custom_key_store(CustomKeyStoreId=store)
     assert not hsm.has_key(backing_key(record, material))
+
+
+def test_the_proxys_log_names_the_failure_of_its_hsm(kms, key, proxy):
+    def last_line_after_fault(code: str) -> str:
+        assert run(proxy.home, {}, "fault", "--fail", "encrypt", "--code", code).exit_code == 0
+        with pytest.raises(ClientError):
+            encrypt(kms, key)
+        assert run(proxy.home, {}, "fault", "--clear").exit_code == 0
+        return (proxy.home / "xks/serve.log").read_text().splitlines()[-1]
+
+    quoted("InvalidStateException").assert_in(last_line_after_fault("USER_NOT_LOGGED_IN"))
+    quoted("DependencyTimeoutException").assert_in(last_line_after_fault("FUNCTION_FAILED"))
 
 
 def test_a_key_stays_enabled_without_its_external_key(kms, store, proxy):

@@ -15,6 +15,8 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.settings import MtlsEnforcement
 from support.aws.account import REGION, code_of
 from support.aws.customer import Customer, session_in
+from support.cli.command import run
+from support.docs.messages import quoted
 
 OFF, ON, LIMITS = Strictness
 
@@ -36,7 +38,7 @@ def one_hsm_stopped(store: KeyStore) -> Iterator[None]:
 def test_kmsuser_must_be_on_every_hsm(store):
     with one_hsm_stopped(store), session_in(store.home, "admin") as admin:
         admin.delete_user(Role.CRYPTO_USER, "kmsuser")
-    assert store.connect() == "USER_NOT_FOUND"
+    assert store.connect() == quoted("USER_NOT_FOUND").text
 
     store.disconnect()
     with session_in(store.home, "admin") as admin:
@@ -89,7 +91,31 @@ def test_every_subnet_of_the_cluster_must_exist(store):
 
     store.disconnect()
     ec2.delete_subnet(SubnetId=hsm["SubnetId"])
-    assert store.connect() == "SUBNET_NOT_FOUND"
+    assert store.connect() == quoted("SUBNET_NOT_FOUND").text
+
+
+def test_the_cluster_must_exist(store):
+    customer = store.customer
+    for hsm in customer.described(store.cluster)["Hsms"]:
+        customer.cloudhsm.delete_hsm(ClusterId=store.cluster, HsmId=hsm["HsmId"])
+    assert customer.described(store.cluster)["Hsms"] == []
+
+    customer.cloudhsm.delete_cluster(ClusterId=store.cluster)
+    assert customer.described(store.cluster)["State"] == "DELETED"
+
+    assert store.connect() == quoted("CLUSTER_NOT_FOUND").text
+
+
+def test_a_fault_of_the_hsms_fails_the_connection_until_it_is_cleared(store):
+    def connect_after_fault(*options: str) -> str:
+        assert run(store.home, {}, "fault", *options).exit_code == 0
+        code = store.connect()
+        store.disconnect()
+        return code
+
+    assert connect_after_fault("--fail", "login", "--code", "DEVICE_REMOVED") == quoted("NETWORK_ERRORS").text
+    assert connect_after_fault("--fail", "login") == quoted("INTERNAL_ERROR").text
+    assert connect_after_fault("--clear") == "CONNECTED"
 
 
 @pytest.mark.parametrize(

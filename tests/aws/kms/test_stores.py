@@ -18,6 +18,7 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, 
 from bridge.engine.mechanisms.parameters import Gcm
 from support.aws.account import DAY
 from support.aws.customer import Authority, Customer, services_of_server
+from support.docs.messages import quoted
 from support.engine.samples import refused as hsm_refuses
 from support.server.daemon import open_files
 
@@ -132,7 +133,7 @@ def test_keys_of_a_disconnected_store_are_unavailable(store):
     store.disconnect()
     assert state(client, key) == "Unavailable"
     assert state(client, doomed) == "PendingDeletion"
-    with refused("KMSInvalidStateException", "is unavailable."):
+    with refused(quoted("KMSInvalidStateException").text, "is unavailable."):
         client.decrypt(CiphertextBlob=blob)
     with refused("CustomKeyStoreInvalidStateException", "DISCONNECTED"):
         store.new_key()
@@ -151,7 +152,7 @@ def test_keys_of_a_disconnected_store_are_unavailable(store):
 def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store):
     store.disconnect()
     store.update(KeyStorePassword="wrong-password")
-    assert store.connect() == "INVALID_CREDENTIALS"
+    assert store.connect() == quoted("INVALID_CREDENTIALS").text
     with refused("CustomKeyStoreInvalidStateException", "FAILED"):
         store.connect()
     with refused("CustomKeyStoreInvalidStateException"):
@@ -159,14 +160,14 @@ def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store):
     for _ in range(5):
         store.disconnect()
         code = store.connect()
-    assert code == "USER_LOCKED_OUT"
+    assert code == quoted("USER_LOCKED_OUT").text
     store.reset_password()
     assert store.connect() == "CONNECTED"
 
 
 def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store):
     with as_kmsuser(store):
-        assert store.connect() == "USER_LOGGED_IN"
+        assert store.connect() == quoted("USER_LOGGED_IN").text
     store.disconnect()
     assert store.connect() == "CONNECTED"
 
@@ -185,7 +186,7 @@ def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store):
         with refused("KMSInvalidStateException", "KMS cannot communicate with your CloudHSM cluster"):
             client.decrypt(CiphertextBlob=blob)
         store.disconnect()
-        assert store.connect() == "INSUFFICIENT_CLOUDHSM_HSMS"
+        assert store.connect() == quoted("INSUFFICIENT_CLOUDHSM_HSMS").text
         for name in names:
             hsm_lifecycle.start(cluster, name)
     store.disconnect()

@@ -8,6 +8,7 @@ from bridge.cli.session.login_file import disable_password, first_login, kept_lo
 from bridge.engine import Role
 from support.cli.command import ADMIN, ALICE, Cli, process
 from support.cli.pseudo_terminal import converse
+from support.docs.messages import quoted
 from support.ports import free_port
 
 BOM = "\ufeff"
@@ -147,6 +148,7 @@ def test_an_unusable_line_is_named_without_its_value(home, line, cause):
     message = Cli(home, {}).usage_error("keys").replace(str(home), "HOME")
 
     assert f"HSM_PASSWORD in line 5 of HOME/env.sh cannot be used: {cause}." in message
+    quoted("env.sh cannot be used").assert_in(message)
     assert "secret" not in message
     assert not first_login(home).get("HSM_PASSWORD")
 
@@ -203,3 +205,9 @@ def test_the_login_to_the_api_of_aws_names_the_line_that_it_leaves_out(tmp_path)
 
     assert "HSM_PASSWORD" not in login.stdout
     assert f"hsmbridge: HSM_PASSWORD in line 2 of {file}" in login.stderr
+
+
+def test_without_a_login_or_a_terminal_the_variable_is_named(home):
+    message = Cli(home, {}).usage_error("keys")
+
+    quoted("is not set, and standard input is not a terminal").assert_in(message)

@@ -4,6 +4,7 @@ import pytest
 
 from junit.trials.checks import check_messages, check_trial
 from junit.trials.running import HERE, Result, Trial
+from support.docs.messages import quoted
 from support.needs import needs
 
 pytestmark = [pytest.mark.programs, needs("mvn")]
@@ -116,3 +117,39 @@ def test_tomcats_note_says_that_it_is_harmless(outcomes):
 
 def test_the_page_quotes_real_messages(outcomes):
     check_messages(TRIALS, outcomes)
+
+
+def test_both_ends_print_their_errors_for_a_server_without_a_keystore_file(outcomes):
+    trace = outcomes["JdkClientTest.serverLoadsNoFile"].trace
+
+    quoted("Received fatal alert: handshake_failure").assert_in(trace)
+    quoted("No available authentication scheme").assert_in(trace)
+    quoted("no cipher suites in common").assert_in(trace)
+
+
+def test_both_ends_print_their_errors_for_a_client_without_a_keystore_file(outcomes):
+    trace = outcomes["JdkClientTest.clientLoadsNoFile"].trace
+    alert_of_jdk_17 = quoted("Received fatal alert: bad_certificate")
+    alert_of_jdk_25 = quoted("Received fatal alert: certificate_required")
+
+    quoted("Empty client certificate chain").assert_in(trace)
+    assert alert_of_jdk_17.is_in(trace) or alert_of_jdk_25.is_in(trace), trace
+
+
+def test_the_keystore_file_helps_both_ends(outcomes):
+    assert outcomes["JdkClientTest.bothEndsLoadFile"].trace == ""
+
+
+def test_the_page_for_trouble_quotes_the_errors_of_netty_and_grpc(outcomes):
+    netty = outcomes["NettyTest.takesKeyManagers"].trace
+    netty_with_key = outcomes["NettyTest.takesKeyWithJdk"].trace
+    grpc = outcomes["GrpcTest.takesCredentials"].trace
+
+    quoted("Received fatal alert: internal_error").assert_in(netty)
+    quoted("failed to initialize the … SSL context").assert_in(netty_with_key)
+    quoted("Key protection algorithm not found").assert_in(netty_with_key)
+    quoted("UNAVAILABLE: io exception").assert_in(grpc)
+    quoted("TLSV1_ALERT_INTERNAL_ERROR").assert_in(grpc)
+    for trace in (netty, grpc):
+        quoted("General OpenSslEngine problem").assert_in(trace)
+        quoted("does not support encoding").assert_in(trace)

@@ -6,6 +6,7 @@ import pytest
 
 from junit.trials.checks import check_messages, check_trial
 from junit.trials.running import HERE, Result, Trial
+from support.docs.messages import quoted
 from support.needs import needs
 
 pytestmark = [pytest.mark.programs, needs("mvn")]
@@ -250,3 +251,41 @@ def test_the_variant_ends_as_the_manual_says(variant, outcomes):
 
 def test_the_page_quotes_real_messages(outcomes):
     check_messages(TRIALS, outcomes)
+
+
+def test_the_page_for_trouble_quotes_the_null_pointers(outcomes):
+    traces = {test: outcome.trace for test, outcome in outcomes.items()}
+    with_cbc = traces["NimbusTest.decryptsRsaWithCbc"]
+
+    for test in ("NimbusTest.loadsJwkSet", "SpringSecurityTest.signsRs256", "SpringSecurityTest.servesTokensAndKeys"):
+        quoted('NullPointerException: … because "bigInt" is null').assert_in(traces[test])
+    quoted('NullPointerException: … because "key" is null').assert_in(traces["SpringSecurityTest.signsHs256"])
+    quoted('NullPointerException: … because "secretKeyBytes" is null').assert_in(with_cbc)
+    for test in ("Jose4jTest.decryptsRsa", "Jose4jTest.decryptsDirectly", "Jose4jTest.decryptsKeyWrap"):
+        quoted('NullPointerException: … because "rawCek" is null').assert_in(traces[test])
+
+
+def test_the_page_for_trouble_quotes_the_errors_of_ps256(outcomes):
+    traces = {library: outcomes[f"{library}Test.signsPs256"].trace for library in ("Nimbus", "Jjwt", "Auth0", "Jose4j")}
+    traces["Spring"] = outcomes["SpringSecurityTest.signsPs256WithHandle"].trace
+
+    quoted("JOSEException: Invalid private RSA key").assert_in(traces["Nimbus"])
+    quoted("Failed to sign the JWT -> Invalid private RSA key").assert_in(traces["Spring"])
+    quoted("Unable to compute PS256 signature").assert_in(traces["Jjwt"])
+    quoted("The Token's Signature couldn't be generated").assert_in(traces["Auth0"])
+    quoted("The given key (algorithm=RSA) is not valid for RSASSA-PSS").assert_in(traces["Jose4j"])
+    for trace in traces.values():
+        quoted("Can not access private key components").assert_in(trace)
+        quoted('NullPointerException: … getPrimeExponentP()" is null').assert_in(trace)
+
+
+def test_the_page_for_trouble_quotes_the_other_errors(outcomes):
+    traces = {test: outcome.trace for test, outcome in outcomes.items()}
+
+    quoted("Unable to determine a suitable MAC or Signature algorithm").assert_in(traces["JjwtTest.signsHs256"])
+    quoted("The Secret cannot be null").assert_in(traces["Auth0Test.signsHs256"])
+    quoted("The Key Encryption Key length must be 128 bits").assert_in(traces["NimbusTest.decryptsKeyWrap"])
+    for test in ("JjwtTest.decryptsRsa", "JjwtTest.decryptsDirectly", "JjwtTest.decryptsKeyWrap"):
+        quoted("WeakKeyException: … The provided key has a length of 0 bits").assert_in(traces[test])
+    for test in ("NimbusTest.decryptsEcdh", "JjwtTest.decryptsEcdh", "Jose4jTest.decryptsEcdh"):
+        quoted("ECDH without a KDF is off").assert_in(traces[test])

@@ -27,15 +27,25 @@ class JdkClientTest {
     Handshake.tryAll(handshake -> call(handshake, handshake.keyManagers()));
   }
 
-  /** AWS's page on the keystore shows this call of load first. */
   @Test
   void loadsNoFile() throws Exception {
-    KeyStore keys = KeyStore.getInstance("CloudHSM");
-    keys.load(null, null);
-    KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
-    keyManagers.init(keys, null);
+    call(Handshake.ANY, keyManagersWithoutFile());
+  }
 
-    call(Handshake.ANY, keyManagers);
+  @Test
+  void serverLoadsNoFile() throws Exception {
+    Sockets.connect(keyManagersWithoutFile(), Peer.keyManagers());
+  }
+
+  @Test
+  void clientLoadsNoFile() throws Exception {
+    Sockets.connect(Peer.keyManagers(), keyManagersWithoutFile());
+  }
+
+  @Test
+  void bothEndsLoadFile() throws Exception {
+    KeyManagerFactory keyManagers = keyManagers(Handshake.ANY.keyStoreFile(), Application.PASSWORD);
+    Sockets.connect(keyManagers, keyManagers);
   }
 
   @Test
@@ -60,6 +70,15 @@ class JdkClientTest {
       assertEquals("TLSv1.3 CN=ec", call(Handshake.ANY, keyManagers));
     }
     Application.assertHsmDid("sign", "ec");
+  }
+
+  /** AWS's page on the keystore shows this call of load first. */
+  private static KeyManagerFactory keyManagersWithoutFile() throws Exception {
+    KeyStore keys = KeyStore.getInstance("CloudHSM");
+    keys.load(null, null);
+    KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
+    keyManagers.init(keys, null);
+    return keyManagers;
   }
 
   private static KeyManagerFactory keyManagers(Path path, char[] password) throws Exception {
