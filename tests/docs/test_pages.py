@@ -14,6 +14,8 @@ FINDINGS_SHOWN = {
     FIRST_PAGE: set(),
     "docs/java/approvals.md": {"approvals-in-java"},
     "docs/java/attributes.md": {"key-not-extractable"},
+    "docs/java/rotate-keys.md": set(),
+    "docs/java/sign-in-builds.md": set(),
     "docs/java/sign-jars.md": set(),
     "docs/operating/aws-api.md": set(),
     "docs/operating/backups.md": set(),

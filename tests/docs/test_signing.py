@@ -1,24 +1,37 @@
-"""The parts of docs/java/sign-jars.md and jwt.md that need Maven, and what those pages only describe."""
+"""The guides to signing jars and JWTs: the parts that need Maven or Gradle, and what the pages only describe."""
 
 import base64
 import os
+import re
+import shutil
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, padding, utils
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
+from gradle import find_gradle
 
-from support.docs.pages import Block, block
+from support.docs.pages import Block, block, prose_of
 from support.docs.reader import Reader, reader
 from support.docs.steps import Step, steps
 from support.examples.findings import objections
-from support.examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven
+from support.examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven, output_of, run_gradle
 from support.needs import needs
 
 pytestmark = pytest.mark.programs
 
-INIT, LOGIN, KEY, REQUEST, CA, IMPORT, SIGN, VERIFY, _ = steps("docs/java/sign-jars.md")
+INIT, LOGIN, KEY, REQUEST, CA, IMPORT, SIGN, VERIFY, PLAIN_SIGN = steps("docs/java/sign-jars.md")
+_, _, BUILD_KEY = steps("docs/java/sign-in-builds.md")
+ROTATION = [step for step in steps("docs/java/rotate-keys.md") if not step.creates_the_hsm]
+
+GRADLE_FILES = {"build.gradle": block("sign-in-groovy"), "build.gradle.kts": block("sign-in-kotlin")}
+PLAIN_KEYTOOL = (
+    'keytool -providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider -providerpath "$(hsmbridge jar)"'
+    " -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD"
+)
+CERTIFICATES = "-keystore certificates.p12 -storetype CloudHSM"
 
 
 @pytest.fixture
@@ -40,6 +53,40 @@ def type_maven(follower: Reader, command: Block, *options: str) -> str:
     pinned = command.text.replace("dependency:copy", COPY_DEPENDENCIES.removesuffix("-dependencies"))
     arguments = follower.types(r"""mvn() { printf '%s\n' "$@"; }""", pinned).splitlines()
     return maven(follower.folder, os.environ | variables_of(follower), *arguments, *options)
+
+
+def own_daemons(follower: Reader) -> str:
+    """Return the option with which Gradle neither uses nor stops the daemons of other tests."""
+    return f"-Dorg.gradle.daemon.registry.base={follower.folder}/daemons"
+
+
+def type_gradle(follower: Reader, *options: str, logged_in: bool = True, exit_code: int = 0) -> str:
+    """Run the page's Gradle command, with Gradle 9 and the caches that the other tests use."""
+    arguments = follower.types(r"""gradle() { printf '%s\n' "$@"; }""", block("sign-in-gradle").text).splitlines()
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("HSM")}
+    if logged_in:
+        environment |= variables_of(follower)
+
+    ran = run_gradle(find_gradle().command, follower.folder, environment, own_daemons(follower), *arguments, *options)
+    return output_of(ran, exit_code)
+
+
+@pytest.fixture
+def gradle_user(follower: Reader) -> Iterator[Reader]:
+    """Somebody who has the page's key, and a project without a build file. Gradle's daemon ends with the test."""
+    follower.types(LOGIN, BUILD_KEY, "mkdir -p src/main/java", "echo 'class App {}' >src/main/java/App.java")
+    (follower.folder / "settings.gradle").write_text("rootProject.name = 'app'\n")
+    yield follower
+
+    output_of(run_gradle(find_gradle().command, follower.folder, os.environ, own_daemons(follower), "--stop"))
+
+
+def home_of(follower: Reader) -> Path:
+    return Path(variables_of(follower)["HSMBRIDGE_HOME"])
+
+
+def copy_the_program(follower: Reader) -> None:
+    shutil.copy(EXAMPLES / "java-app/CertifyKey.java", follower.folder)
 
 
 def pom_with(plugin: str) -> str:
@@ -67,13 +114,13 @@ def test_repeating_the_steps_renews_the_certificate(follower):
 
 
 def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
-    follower.types(LOGIN, KEY, "hsmbridge certificate self-signed --label product --keystore product.p12")
-    placeholder = b"product".hex()
+    follower.types(LOGIN, KEY, "hsmbridge certificate self-signed --label code-signer --keystore wrong.p12")
+    placeholder = b"code-signer".hex()
 
     output = follower.types(
         LOGIN,
-        "jar --create --file wrong.jar product.p12",
-        f"jarsigner -keystore product.p12 -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD wrong.jar {placeholder}",
+        "jar --create --file wrong.jar wrong.p12",
+        f"jarsigner -keystore wrong.p12 -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD wrong.jar {placeholder}",
         "jarsigner -verify wrong.jar",
     )
 
@@ -81,19 +128,121 @@ def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
     assert "the jar will be treated as unsigned" in output
 
 
+def test_keytool_cannot_request_or_import_the_first_certificate(follower):
+    follower.types(LOGIN, KEY, REQUEST, CA, "cat ca-reply.pem signing-ca.pem >chain.pem")
+    keytool = f"{PLAIN_KEYTOOL} {CERTIFICATES}"
+    follower.types(LOGIN, f"{keytool} -importcert -noprompt -alias ca -file signing-ca.pem")
+    message = "code-signer has no public key (certificate)"
+
+    request = follower.types(LOGIN, f"! {keytool} -certreq -alias code-signer")
+    reply = follower.types(LOGIN, f"! {keytool} -importcert -noprompt -alias code-signer -file chain.pem")
+
+    assert message in request
+    assert message in reply
+    assert message in prose_of("docs/java/sign-jars.md")
+
+
+def test_the_java_program_replaces_the_commands_that_production_lacks(follower):
+    copy_the_program(follower)
+
+    follower.types(LOGIN, KEY, block("request-in-java").text, CA, block("import-in-java").text)
+    follower.types(LOGIN, "jar --create --file library.jar CertifyKey.java", PLAIN_SIGN, VERIFY)
+
+    assert "O = Example" in follower.types("openssl req -in signing-request.csr -noout -subject -nameopt oneline")
+    assert objections(home_of(follower)) == {}
+
+
+def test_the_java_program_refuses_the_certificate_of_another_key(follower):
+    copy_the_program(follower)
+    follower.types(LOGIN, KEY, REQUEST, CA, "cp signing-ca.pem ca-reply.pem")
+
+    output = follower.types(LOGIN, f"! ({block('import-in-java').text}) 2>&1")
+
+    assert "signing-chain.pem does not start with a certificate for the key code-signer." in output
+    assert not (follower.folder / "certificates.p12").exists()
+
+
+def test_a_rotation_needs_no_import_command_of_hsmbridge(follower):
+    copy_the_program(follower)
+    program = 'KEYSTORE_PASSWORD="$HSMBRIDGE_KEYSTORE_PASSWORD" java -cp "$(hsmbridge jar)" CertifyKey.java'
+    script = "".join(step.script for step in ROTATION)
+    script, imports = re.subn(r"hsmbridge import (\S+) --label (\S+) --keystore", rf"{program} import \2 \1", script)
+
+    follower.types(script.replace("hsmbridge keytool", PLAIN_KEYTOOL))
+
+    assert imports == 2
+    assert objections(home_of(follower)) == {}
+
+
+@pytest.mark.parametrize("keytool", ["hsmbridge keytool", PLAIN_KEYTOOL], ids=["hsmbridge", "plain"])
+def test_keytool_renews_a_certificate_with_a_ca(follower, keytool):
+    before = [step for step in ROTATION if step.block.heading == "Start with a key that is in use"]
+    (request,) = (step.script for step in ROTATION if "-certreq" in step.script)
+    follower.types(LOGIN, *before, request.replace("hsmbridge keytool", keytool))
+    follower.types("cp renewal.csr signing-request.csr", CA, "cat ca-reply.pem signing-ca.pem >renewed-chain.pem")
+
+    follower.types(LOGIN, block("import-renewal").text.replace("hsmbridge keytool", keytool))
+
+    entry = follower.types("hsmbridge keytool -list -v -keystore nightly-certificates.p12 -storetype CloudHSM")
+    assert "Owner: CN=Nightly 1\nIssuer: CN=Example CA\n" in entry
+    assert objections(home_of(follower)) == {}
+
+
+@pytest.mark.builds
+@pytest.mark.parametrize("file", GRADLE_FILES)
+def test_gradle_signs_without_a_password_in_its_arguments_or_log(gradle_user, file):
+    (gradle_user.folder / file).write_text(GRADLE_FILES[file].text)
+    variables = variables_of(gradle_user)
+
+    log = type_gradle(gradle_user, "--info", "--warning-mode=fail")
+
+    block("sign-in-gradle-output").assert_lines_in(log)
+    assert "jar verified." in gradle_user.types(block("sign-in-gradle-verify").text)
+    assert "jar is unsigned." in gradle_user.types("jarsigner -verify build/libs/app.jar")
+    assert "-storepass:env HSMBRIDGE_KEYSTORE_PASSWORD" in log
+    assert variables["HSMBRIDGE_KEYSTORE_PASSWORD"] not in log
+    assert variables["HSM_PASSWORD"] not in log
+    block("signing-report-output").assert_shows(gradle_user.types(block("signing-report").text))
+    assert objections(home_of(gradle_user)) == {}
+
+
+@pytest.mark.builds
+@pytest.mark.parametrize("file", GRADLE_FILES)
+def test_gradles_daemon_and_caches_follow_the_login_and_the_keystore(gradle_user, file):
+    (gradle_user.folder / file).write_text(GRADLE_FILES[file].text)
+    options = ("--daemon", "--configuration-cache")
+    no_login = "Cannot find environment variable: HSMBRIDGE_KEYSTORE_PASSWORD"
+
+    assert no_login in type_gradle(gradle_user, *options, logged_in=False, exit_code=1)
+
+    with_login = type_gradle(gradle_user, *options)
+    assert "Starting a Gradle Daemon" not in with_login
+    assert "Configuration cache entry reused." in with_login
+    assert "jar signed." in with_login
+
+    assert "> Task :signJar UP-TO-DATE" in type_gradle(gradle_user, *options)
+
+    gradle_user.types("hsmbridge certificate self-signed --label build-signer --keystore build-*.p12 --replace")
+    assert "jar signed." in type_gradle(gradle_user, *options)
+
+    assert "jar signed." in type_gradle(gradle_user, "--rerun", *options)
+
+    # The cache has kept no password from the builds that had the login.
+    assert no_login in type_gradle(gradle_user, "--rerun", *options, logged_in=False, exit_code=1)
+
+
 @needs("mvn")
 def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
-    follower.types(LOGIN, KEY, REQUEST, CA, IMPORT)
+    follower.types(LOGIN, BUILD_KEY)
     (follower.folder / "pom.xml").write_text(pom_with(block("jarsigner-plugin").text))
 
     log = type_maven(follower, block("jarsigner-plugin-build"), "-X")
 
     block("jarsigner-plugin-output").assert_lines_in(log)
-    assert "jar verified." in follower.types("jarsigner -verify target/*.jar")
+    assert "jar verified." in follower.types(block("jarsigner-plugin-verify").text)
     (command,) = (line for line in log.splitlines() if "Executing:" in line)
     assert [word for word in command.split("'") if word.startswith(("-storepass", "-keypass"))] == ["-storepass:env"]
-    (database,) = follower.folder.glob("home/**/hsmbridge/hsm.db")
-    assert objections(database.parent) == {}
+    assert objections(home_of(follower)) == {}
 
 
 @needs("mvn")
