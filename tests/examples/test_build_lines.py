@@ -143,6 +143,8 @@ def test_the_pages_surefire_adds_the_engine_itself(framework, tmp_path_factory):
 def test_an_older_surefire_needs_the_engine_and_the_bom(tmp_path_factory):
     project = application_tested_with("TestNG", "pom.xml", tmp_path_factory)
     project.edit("pom.xml", "3.6.1", "3.5.3")
+    assert "testng-engine, and import org.junit:junit-bom" in run_tests(project, exit_code=1)
+
     add_dependency(project, engine_of("TestNG"))
     assert "failed to discover tests" in run_tests(project, exit_code=1)
 

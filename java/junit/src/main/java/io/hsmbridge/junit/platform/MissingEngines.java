@@ -54,7 +54,9 @@ final class MissingEngines implements LauncherDiscoveryListener {
         List.of(SUREFIRE + "junit4.JUnit4Provider", SUREFIRE + "junitcore.JUnitCoreProvider")),
     TESTNG(
         "TestNG",
-        "org.junit.support:testng-engine",
+        "org.junit.support:testng-engine, and import org.junit:junit-bom in the version of your"
+            + " junit-jupiter"
+            + jupiterVersion(),
         "org.junit.support.testng.engine.TestNGTestEngine",
         List.of("org.testng.annotations.Test"),
         List.of(SUREFIRE_TESTNG));
