@@ -86,7 +86,7 @@ def test_a_failure_has_the_verdict_the_remedy_and_the_way_to_accept_it(failing):
     trace = failing.traces["Failing$Strict.isRefused"][1]
 
     assert trace.startswith(f"{WOULD_FAIL} The program signs or verifies with")
-    assert "\n  Remedy: Use `…withECDSA`, and convert its DER." in trace
+    assert "\n  Remedy: Use `…withECDSA`, and convert its DER signature to P1363." in trace
     assert '@AcceptFinding(name = "ecdsa-p1363", reason = "...")' in trace
 
 

@@ -41,7 +41,7 @@ def test_the_report_has_one_finding_with_its_line_and_remedy(folder, output):
 
     assert list(objections(folder / "hsm", of_the_test="key-not-extractable")) == ["ecdsa-p1363"]
     assert f"at Vault.main(Vault.java:{number})" in report
-    assert "Use `…withECDSA`, and convert its DER." in report
+    assert "Use `…withECDSA`, and convert its DER signature to P1363." in report
 
 
 def test_keep_saves_the_files_and_the_login(folder, output):
