@@ -37,6 +37,8 @@ def test_every_folder_is_listed():
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",
         "examples/gradle/build.gradle",
+        "examples/local-service/build.gradle",
+        "examples/local-service/pom.xml",
         "examples/maven/pom.xml",
         "examples/micronaut/pom.xml",
         "examples/modules/test-support/pom.xml",

@@ -24,6 +24,7 @@ from support.waiting import PATIENCE
 
 EXAMPLES = ROOT / "examples"
 REPOSITORY = ROOT / "build" / "m2"  # kept between runs; no test writes to the user's own repository
+GRADLE_HOME = ROOT / "build" / "gradle-home"
 COPY_DEPENDENCIES = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 # What production-image prints, and what the report then shows.
 SIGNED = re.compile(r"Signed order 1: ME[\w+/=]{90,}")
@@ -67,10 +68,9 @@ def run_gradle(
     program: str | Path, project: Path, environment: Mapping[str, str], *arguments: str
 ) -> subprocess.CompletedProcess[str]:
     """Run Gradle with caches that are kept between runs."""
-    home = ROOT / "build" / "gradle-home"
     quick = {**environment, "JAVA_HOME": str(find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
-    with exclusive(home):
-        return _run([str(program), f"--gradle-user-home={home}", *arguments], project, quick)
+    with exclusive(GRADLE_HOME):
+        return _run([str(program), f"--gradle-user-home={GRADLE_HOME}", *arguments], project, quick)
 
 
 def _run(command: list[str], cwd: Path, environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:

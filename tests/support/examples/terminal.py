@@ -59,7 +59,7 @@ class Terminal:
     def serves(self, commands: str, ready: str, **variables: str) -> AbstractContextManager[re.Match[str]]:
         """Run commands whose last line is a server, as :func:`running` does."""
         *preparation, server = commands.splitlines()
-        script = "\n".join([*preparation, f"exec {server}"])
+        script = "\n".join([*preparation, f"exec env {server}"])
         return running(["bash", "-euc", script], self.folder, self.environment | variables, ready)
 
 
