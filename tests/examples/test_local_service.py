@@ -65,7 +65,8 @@ def developer_of(project: Project) -> Iterator[Terminal]:
     }
     terminal = Terminal(user_folder / "records-hsm", project.folder, variables)
 
-    terminal.types(f"HSMBRIDGE_ADMIN_PASSWORD=admin-password {block('local-init').text.rstrip()} >init.log")
+    init = block("local-init").text.rstrip()
+    terminal.types(f"HSMBRIDGE_ADMIN_PASSWORD=admin-password {init} >init.log")
     terminal.types(block("local-login").text)
     try:
         yield terminal
@@ -197,7 +198,7 @@ def test_quarkus_takes_hsmbridges_jar_only_with_the_option(tmp_path_factory):
     start = f"{WITH_HSMBRIDGE}java -jar target/quarkus-app/quarkus-run.jar"
 
     with developer_of(project) as developer:
-        developer.types(f"{block('local-own-login').text}{OWN_LOGIN}")
+        developer.types(block("local-own-login").text + OWN_LOGIN)
         package(project, *build)
         without = developer.run(start)
 
