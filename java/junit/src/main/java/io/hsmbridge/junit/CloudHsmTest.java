@@ -74,8 +74,8 @@ public @interface CloudHsmTest {
   /**
    * The type of the HSMs.
    *
-   * @return {@code hsm2m.medium} or {@code hsm1.medium}. The default is the twin's type, or
-   *     {@code hsm2m.medium} without a twin.
+   * @return {@code hsm2m.medium} or {@code hsm1.medium}. The default is the twin's type, or {@code
+   *     hsm2m.medium} without a twin.
    */
   String hsmType() default "";
 
