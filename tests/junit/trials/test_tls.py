@@ -153,3 +153,8 @@ def test_the_page_for_trouble_quotes_the_errors_of_netty_and_grpc(outcomes):
     for trace in (netty, grpc):
         quoted("General OpenSslEngine problem").assert_in(trace)
         quoted("does not support encoding").assert_in(trace)
+
+
+def test_the_jdk_chooses_among_several_pairs_unless_its_keystore_has_only_one(outcomes):
+    assert "expected: <TLSv1.3 CN=" in outcomes["JdkClientTest.hasSeveralPairs"].trace
+    assert outcomes["JdkClientTest.choosesOnePair"].trace == ""

@@ -56,7 +56,7 @@ LIBRARIES: Sequence[LibraryRemedy] = (
     LibraryRemedy(
         ("org.springframework.security.oauth2.jwt.",),
         _NO_BYTES,
-        "For RS256, give Spring Security a `JWKSource` with `new RSAKey(publicKey, privateKey, …)`. "
+        "For RS256, give Spring Security a `JWKSource` with `new RSAKey(publicKey, (PrivateKey) key, …)`. "
         "Other algorithms need your own `JwtEncoder`",
         "spring-security",
     ),
@@ -70,7 +70,7 @@ LIBRARIES: Sequence[LibraryRemedy] = (
         ("com.nimbusds.jose.jwk.",),
         _NO_BYTES,
         "Nimbus copies the key into its JWK. To publish a key, build the JWK from the public key alone. To sign, also "
-        "in Spring Security, call `new RSAKey(publicKey, privateKey, …)`, or give the key directly to a signer",
+        "in Spring Security, call `new RSAKey(publicKey, (PrivateKey) key, …)`, or give the key directly to a signer",
         "nimbus-cannot-load-a-jwk",
     ),
     LibraryRemedy(

@@ -54,6 +54,18 @@ class JdkClientTest {
   }
 
   @Test
+  void hasSeveralPairs() throws Exception {
+    KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
+    keyManagers.init(Application.keyStore(), Application.PASSWORD);
+    Handshake.tryAll(handshake -> call(handshake, keyManagers));
+  }
+
+  @Test
+  void choosesOnePair() throws Exception {
+    Handshake.tryAll(h -> call(h, keyManagersOf(h.label(), Application.keyStore())));
+  }
+
+  @Test
   void callsOftenWithPkix() throws Exception {
     KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
     keyManagers.init(Handshake.ANY.keyStore(), Application.PASSWORD);
@@ -88,6 +100,15 @@ class JdkClientTest {
     }
     KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
     keyManagers.init(keys, password);
+    return keyManagers;
+  }
+
+  private static KeyManagerFactory keyManagersOf(String alias, KeyStore all) throws Exception {
+    KeyStore one = KeyStore.getInstance("CloudHSM");
+    one.load(null, null);
+    one.setKeyEntry(alias, all.getKey(alias, null), null, all.getCertificateChain(alias));
+    KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
+    keyManagers.init(one, null);
     return keyManagers;
   }
 
