@@ -142,11 +142,22 @@ def test_tests_in_the_same_terminal_leave_the_home_alone(records):
     output_of(records.maven("test"))
 
     with developer_of(records) as developer, exclusive(REPOSITORY):
-        log = developer.types("HSMBRIDGE_COMMAND=$(command -v hsmbridge) mvn --batch-mode test")
+        log = developer.types("mvn --batch-mode test 2>&1")
         report = developer.types("hsmbridge report --json")
 
     assert "1 encrypt AES" in log
     assert '"verdict": "empty"' in report
+
+
+def test_a_key_that_is_added_by_hand_encrypts(records):
+    records.edit("src/main/java/com/example/records/RecordCipher.java", "records-key", "archive-key")
+    package(records)
+
+    with developer_of(records) as developer:
+        developer.types(block("local-new-key").text)
+        with developer.serves(f"{WITH_HSMBRIDGE}java -jar target/records.jar", TOMCAT_READY) as port:
+            developer.types(at_port(port, block("local-store").text))
+            block("local-record").assert_shows(developer.types(at_port(port, block("local-read").text)))
 
 
 def test_a_service_with_its_own_login_needs_the_variables_unset(tmp_path_factory):
@@ -175,7 +186,14 @@ def test_https_works_with_the_homes_keystore_and_a_line_in_java_security(tmp_pat
     with developer_of(project) as developer, exclusive(REPOSITORY):
         developer.types(block("local-keystore").text)
         with developer.serves(start, TOMCAT_READY) as port:
-            assert developer.types(at_port(port, block("local-https").text)) == "Welcome"
+            answer = developer.types(at_port(port, block("local-https").text))
+        for_an_ide = developer.types(block("local-keystore-values").text)
+
+    assert answer == "Welcome"
+    assert set(for_an_ide.split()) == {
+        f"SERVER_SSL_KEYSTORE={developer.home}/keystore.p12",
+        "SERVER_SSL_KEYSTOREPASSWORD=changeit",
+    }
 
 
 def test_a_program_that_names_an_address_reaches_the_daemon(records):

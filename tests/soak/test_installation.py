@@ -18,6 +18,7 @@ from support.paths import ROOT
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
 
 SIGNING = [step.script for step in steps(FIRST_PAGE) if step.block.heading in ("Create an HSM", "Sign a jar")]
+DAEMON_RUNS = "[[ $(hsmbridge status) == *'runs (pid'* ]]"
 
 
 def install_and_sign(folder: Path, *installation: str, afterwards: Sequence[str] = ()) -> str:
@@ -57,10 +58,10 @@ def test_installed_from_a_wheel_it_signs_a_jar(tmp_path):
 
 def test_nothing_is_left_after_the_removal(tmp_path):
     save, run = (step.script for step in FIRST_STEPS[-2:])
-    with_a_daemon = (GO_ON, save, run, "find ~/.cache/hsmbridge ~/.local/share/hsmbridge/engine.sock")
+    with_a_daemon = (GO_ON, save, run, "test -d ~/.cache/hsmbridge", DAEMON_RUNS)
     removal = (
         block("uninstall-stop").text,
-        "test ! -e ~/.local/share/hsmbridge/engine.sock",
+        f"if {DAEMON_RUNS}; then exit 1; fi",
         block("uninstall-home").text,
         block("uninstall-command").text,
         block("uninstall-caches").text,

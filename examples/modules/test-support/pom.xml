@@ -12,6 +12,10 @@
 
   <artifactId>test-support</artifactId>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <!-- Without the scope "test", so that the modules which depend on this one get it too. -->
     <dependency>
