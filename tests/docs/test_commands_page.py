@@ -60,3 +60,14 @@ def test_keytool_works_in_a_loop_and_in_a_pipe(user):
 
     assert "Your keystore contains 3 entries" in listing
     assert "Owner: CN=orders\nIssuer: CN=ca\n" in listing
+
+
+def test_a_new_keystore_file_gets_the_kept_password_with_dev_null(user):
+    user.types(
+        "hsmbridge keytool -genkeypair -alias ca -keyalg EC -dname CN=ca"
+        " -keystore keys.p12 -storetype CloudHSM </dev/null"
+    )
+
+    listing = user.types(f"{LIST} -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD")
+
+    assert "Your keystore contains 1 entry" in listing

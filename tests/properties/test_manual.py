@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+from cryptography import x509
 
 from bridge.cli.commands.aws.command import aws
 from bridge.cli.commands.init import init
@@ -146,6 +147,34 @@ def test_the_example_gives_each_pair_of_a_twin_a_certificate(save):
 def test_the_examples_of_paths(save, line, path):
     assert f"`{line}`" in section("The format of the file")
     assert read_properties(save(line)).keystore.path == Path(path).absolute()
+
+
+def test_the_example_of_a_label_with_a_colon_and_a_space(save):
+    line = "key.Orders:Signing key = rsa 2048"
+
+    assert f"`{line}`" in section("The format of the file")
+    assert list(read_properties(save(line)).keys) == ["Orders:Signing key"]
+
+
+def test_a_subject_without_quotes_ends_before_the_next_option(save):
+    options = "subject=CN=Issuing CA, O=Example purpose=ca"
+    assert f"`{options}`" in section("Certificates")
+
+    with TemporaryHsm(properties=save(f"key.issuing = ec secp256r1 {options}")) as hsm:
+        certificate = x509.load_der_x509_certificate(certificates_of(hsm)["issuing"].value)
+
+    assert certificate.subject.rfc4514_string() == "CN=Issuing CA,O=Example"
+    assert certificate.extensions.get_extension_for_class(x509.BasicConstraints).value.ca
+
+
+def test_a_pair_of_a_twin_has_no_certificate_without_a_line(save):
+    list_pairs(receipts=None)
+
+    with TemporaryHsm(properties=save("twin = keys.json\nkey.declared = ec secp256r1")) as hsm:
+        certificates = certificates_of(hsm)
+
+    assert "declared" in certificates
+    assert "receipts" not in certificates
 
 
 def test_the_example_of_a_password(save):
