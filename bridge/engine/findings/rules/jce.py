@@ -33,9 +33,11 @@ RULES = (
         name="tested-algorithm",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        use="tests whether a signature algorithm exists that AWS lacks, and then uses it or another one",
-        at_aws="the request is refused, and this run has not shown what the program does then",
-        remedy="Run it in the strict mode",
+        use="calls `Signature.getInstance` only to test for an algorithm that AWS lacks, such as "
+        "`SHA256withECDSAinP1363Format`, and then uses that algorithm or another",
+        at_aws="that `getInstance` fails, and this run has not shown what the program does then",
+        remedy="Run it in the strict mode, which refuses algorithms that AWS is known to lack. The report then "
+        "shows whether the program falls back",
         source=_LISTED,
     ),
     FindingRule(
@@ -124,7 +126,7 @@ RULES = (
         effect=Effect.TELL,
         evidence=Evidence.UNKNOWN,
         brief="hsmbridge refused a call that other providers may take, and AWS may refuse it too",
-        use="makes a call that hsmbridge refuses, though other providers may take it",
+        use="makes a call that hsmbridge refuses, though other providers may take it, such as serialising a key",
         at_aws="may be refused too",
         remedy="Unless the program or its library falls back, do what the exception's message says",
     ),
@@ -218,10 +220,12 @@ RULES = (
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
         brief="AWS's jar may lack a class or member that the program uses",
-        use="calls an undocumented getter of a configuration, specification or login, or `new KeyAttributesMap(map)`; "
-        "or passes `EC_EDWARDS`, `ADMIN`, P-224's `EcParams` or `attributes.MldsaAlgorithm`",
+        use="uses something that AWS does not document, such as a getter of `CloudHsmCluster`, "
+        "`new KeyAttributesMap(map)`, `KeyType.EC_EDWARDS`, `UserType.ADMIN`, `EcParams.EC_CURVE_PRIME224` or "
+        "`provider.attributes.MldsaAlgorithm`",
         at_aws="NoSuchMethodError, NoSuchFieldError, NoClassDefFoundError",
-        remedy="Compile once with AWS's jar, which also finds other members. Its `MldsaAlgorithm` is in `jce.jni`",
+        remedy="Compile once with AWS's jar: the compiler names all that this jar lacks. Import `MldsaAlgorithm` from "
+        "`com.amazonaws.cloudhsm.jce.jni`",
         fact="java/EdwardsKeyType.java",
     ),
     FindingRule(
@@ -242,8 +246,8 @@ RULES = (
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
         brief="Reading keys in clear needs `configure-jce --enable-clear-key-extraction-in-software`",
-        use="reads private or secret keys in clear",
-        at_aws="`getEncoded()` is null",
+        use="reads the bytes of an extractable private or secret key",
+        at_aws="`getEncoded()` is null, unless clear key extraction is enabled",
         remedy="Run `configure-jce --enable-clear-key-extraction-in-software`",
         source=guide("java-lib-configs-getencoded"),
     ),
@@ -254,8 +258,8 @@ RULES = (
         brief="The program asked for the bytes or secret numbers of a key that stays in the HSM, and got null",
         use="asks for the bytes or secret numbers of a key that stays in the HSM",
         at_aws="they are null, as here",
-        remedy="If the program needs them, use the key object instead. For a library that "
-        "takes only bytes, see the manual's page on libraries",
+        remedy="Where possible, pass the `Key` instead. Reading bytes needs an extractable key and `configure-jce "
+        "--enable-clear-key-extraction-in-software`. If a library asks, see the manual's page on libraries",
         source=guide("java-lib-configs-getencoded"),
     ),
     FindingRule(
@@ -265,7 +269,7 @@ RULES = (
         brief="Another provider was given a key that stays in the HSM, and cannot use it",
         use="gives another provider a key that stays in the HSM",
         at_aws="that provider gets no bytes of the key, and cannot use it, as here",
-        remedy="Pass CloudHSM to `getInstance`; or register it, name no provider, and set the key before parameters",
+        remedy="Pass the provider CloudHSM to `getInstance`, as in `Signature.getInstance(algorithm, provider)`",
         source=guide("java-lib-configs-getencoded"),
         by_way={
             Way.JDK_TOOL: (

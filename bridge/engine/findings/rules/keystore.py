@@ -38,7 +38,7 @@ RULES = (
         evidence=Evidence.UNKNOWN,
         brief="AWS's jar may not let the JDK find the provider by its name, or as a module",
         use="lets the JDK find the provider by its name, or loads its jar as a module",
-        at_aws="its jar may declare neither a provider service nor a module",
+        at_aws="the JDK may not find the provider or the module, because AWS's jar may not declare them",
         remedy="Put the jar on the class path, and name the provider's class",
         by_way={
             Way.JDK_TOOL: (
@@ -52,7 +52,8 @@ RULES = (
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
         use="calls `new CloudHsmProvider()` a second time",
-        at_aws="it failed in 2022, and programs still catch `HSM connection is already initialized`",
+        at_aws="the call probably fails with `HSM connection is already initialized`. It failed in 2022, and other "
+        "projects still catch that message",
         remedy='Create it once, and get it with `Security.getProvider("CloudHSM")` afterwards',
         source="https://github.com/mc1arke/aws-hsmv5-testpack",
         fact="java/SecondProvider.java",
@@ -109,7 +110,7 @@ RULES = (
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
         brief="The addresses of the configured servers were not tested",
-        use="configures server addresses, which hsmbridge ignores in a JVM that it has started",
+        use="configures server addresses, which hsmbridge ignores if it starts the JVM, as `hsmbridge java` does",
         at_aws="no connection if they are wrong",
         remedy="Check the addresses against your real cluster",
     ),
@@ -252,8 +253,9 @@ RULES = (
         evidence=Evidence.INFERRED,
         brief="AWS supports only JDK 17, 21 and 25",
         use="runs on a JDK other than 17, 21 or 25",
-        at_aws="not listed as compatible, though ML-DSA needs JDK 24 in keytool and JDK 26 in jarsigner",
-        remedy="Run it with JDK 17, 21 or 25",
+        at_aws="that JDK is not listed as compatible",
+        remedy="Use JDK 17, 21 or 25. With ML-DSA keys, use JDK 25 for keytool; jarsigner needs JDK 26, although AWS "
+        "does not list it",
         source=guide("java-library-install_5"),
     ),
 )
