@@ -42,31 +42,33 @@ def encrypt_in_fips_mode() -> None:
 
 SITUATIONS: dict[str, list[Callable[[], Any]]] = {
     "nobody is logged in": [lambda: new_secret("AES", new_provider())],
-    "a key without `SIGN` signs": [lambda: sign("SHA256withECDSA", new_ec_pair(SIGN=False).getPrivate(), provider=HSM)],
-    "a key without `SIGN` makes a MAC": [lambda: mac(new_secret("HmacSHA256", SIGN=False))],
-    "a key without `ENCRYPT` encrypts": [lambda: encrypt("AES/ECB/NoPadding", new_secret(ENCRYPT=False), ZEROS)],
-    "a key without `WRAP` wraps": [lambda: wrap(new_secret(WRAP=False), new_secret())],
-    "a key without `UNWRAP` unwraps": [lambda: unwrap_zeros(new_secret(UNWRAP=False))],
-    "a key that is not `EXTRACTABLE` is wrapped": [lambda: wrap(new_secret(), new_secret(EXTRACTABLE=False))],
-    "a key with `WRAP_WITH_TRUSTED` is wrapped by a key that is not trusted": [
+    "you sign with a key whose `SIGN` is false": [
+        lambda: sign("SHA256withECDSA", new_ec_pair(SIGN=False).getPrivate(), provider=HSM)
+    ],
+    "you compute a MAC with a key whose `SIGN` is false": [lambda: mac(new_secret("HmacSHA256", SIGN=False))],
+    "you encrypt with a key whose `ENCRYPT` is false": [
+        lambda: encrypt("AES/ECB/NoPadding", new_secret(ENCRYPT=False), ZEROS)
+    ],
+    "you wrap with a key whose `WRAP` is false": [lambda: wrap(new_secret(WRAP=False), new_secret())],
+    "you unwrap with a key whose `UNWRAP` is false": [lambda: unwrap_zeros(new_secret(UNWRAP=False))],
+    "you wrap a key whose `EXTRACTABLE` is false": [lambda: wrap(new_secret(), new_secret(EXTRACTABLE=False))],
+    "you wrap a key that has `WRAP_WITH_TRUSTED`, and the wrapping key is not trusted": [
         lambda: wrap(new_secret(), new_secret(WRAP_WITH_TRUSTED=True))
     ],
-    "a wrapped key was changed": [lambda: unwrap_zeros(new_secret())],
-    'a cipher or a MAC uses a key that somebody else has destroyed ("Key not found")': [use_after_destruction],
-    "data over a MAC's limit, or a longer key than 800 bytes": [
-        lambda: mac(new_secret("HmacSHA256"), bytes(16_289)),
-        lambda: mac(secret(bytes(801), "HmacSHA256")),
-    ],
-    "FIPS mode forbids to encrypt": [encrypt_in_fips_mode],
-    "an attribute map for generation with a part of a key": [lambda: new_secret(VALUE=ZEROS)],
-    "an attribute map for generation with a value that the engine refuses": [lambda: new_secret(LABEL="x" * 128)],
-    "an attribute map for import that lacks the private exponent": [
+    "you unwrap bytes that were damaged or changed": [lambda: unwrap_zeros(new_secret())],
+    'your cipher or MAC uses a key that somebody else has destroyed ("Key not found")': [use_after_destruction],
+    "you give a MAC more data than its limit allows": [lambda: mac(new_secret("HmacSHA256"), bytes(16_289))],
+    "you compute an HMAC with a key of more than 800 bytes": [lambda: mac(secret(bytes(801), "HmacSHA256"))],
+    "you encrypt with a cipher that FIPS mode forbids": [encrypt_in_fips_mode],
+    "you generate a key, and the attribute map already has a part of the key": [lambda: new_secret(VALUE=ZEROS)],
+    "you generate a key, and the HSM refuses a value in the attribute map": [lambda: new_secret(LABEL="x" * 128)],
+    "you import an RSA private key, and the attribute map lacks the private exponent": [
         lambda: instance("KeyFactory", "RSA").generatePrivate(attributes(MODULUS=bytes(256)))
     ],
-    "an attribute map for import that lacks another part of the key": [
+    "you import a key, and the attribute map lacks any other part of the key": [
         lambda: instance("SecretKeyFactory", "AES").generateSecret(attributes(LABEL="lacking"))
     ],
-    "a value of the wrong Java type is put into a map": [lambda: attributes(SIZE="256")],
+    "you put a value of the wrong Java type into an attribute map": [lambda: attributes(SIZE="256")],
 }
 """The calls that bring about each situation of the table."""
 
