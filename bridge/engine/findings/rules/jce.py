@@ -258,8 +258,8 @@ RULES = (
         brief="The program asked for the bytes or secret numbers of a key that stays in the HSM, and got null",
         use="asks for the bytes or secret numbers of a key that stays in the HSM",
         at_aws="they are null, as here",
-        remedy="Where possible, pass the `Key` instead. Reading bytes needs an extractable key and `configure-jce "
-        "--enable-clear-key-extraction-in-software`. If a library asks, see the manual's page on libraries",
+        remedy="Pass the `Key` object itself, instead of its bytes. For a library that takes only bytes, see the "
+        "manual's page on libraries",
         source=guide("java-lib-configs-getencoded"),
     ),
     FindingRule(
