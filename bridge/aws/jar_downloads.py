@@ -16,7 +16,7 @@ from bridge import __version__
 
 MAVEN = Path("/usr/share/hsmbridge/maven")  # the Containerfile puts the repository there
 
-EARLIER_VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
+EARLIER_VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
 """The versions that builds may have from the repositories of earlier images."""
 
 _FILE = re.compile(r"io/hsmbridge/(?P<artifact>[^/]+)/(?P<version>[^/]+)/(?P=artifact)-(?P=version)(?P<ending>[^/]+)")

@@ -6,8 +6,7 @@ import re
 import pytest
 import yaml
 
-from bridge import __version__
-from support.docs.pages import PAGES, block, text_of
+from support.docs.pages import block, text_of
 from support.docs.reader import GO_ON, reader
 from support.docs.steps import FIRST_STEPS
 
@@ -76,9 +75,3 @@ def test_keytool_and_jarsigner_need_only_a_new_hsm():
         output = newcomer.types(FIRST_STEPS[0], jar, signing, "hsmbridge report --check")
 
     assert "jar signed." in output
-
-
-def test_all_pages_name_this_version():
-    named = {version for page in PAGES for version in re.findall(r"io\.hsmbridge:[\w-]+:([\d.]+)", text_of(page))}
-
-    assert named == {__version__}

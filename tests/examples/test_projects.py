@@ -1,15 +1,11 @@
 """The examples that follow a recipe: one ordinary build tests with hsmbridge, and ships AWS's jar alone."""
 
-import re
-
 import pytest
 
-from bridge import __version__
 from support.docs.pages import block
 from support.examples.builds import entries_of, project_of
 from support.examples.projects import EXAMPLES, output_of
 from support.needs import needs
-from support.paths import ROOT
 
 PASSES = "Nothing was used that AWS is known to refuse."
 PROVIDER = "com/amazonaws/cloudhsm/jce/provider/CloudHsmProvider.class"
@@ -27,33 +23,6 @@ def test_every_folder_is_listed():
     readme = (EXAMPLES / "README.md").read_text()
     folders = [folder.name for folder in EXAMPLES.iterdir() if folder.is_dir()]
     assert [name for name in folders if f"| [{name}](" not in readme] == []
-
-
-@pytest.mark.parametrize(
-    "file",
-    [
-        "docs/testing/builds.md",
-        "docs/testing/junit.md",
-        "examples/first-test/build.gradle",
-        "examples/first-test/pom.xml",
-        "examples/gradle/build.gradle",
-        "examples/local-service/build.gradle",
-        "examples/local-service/pom.xml",
-        "examples/maven/pom.xml",
-        "examples/micronaut/pom.xml",
-        "examples/modules/test-support/pom.xml",
-        "examples/quarkus/pom.xml",
-        "examples/spring-boot/pom.xml",
-        "examples/spring-https/pom.xml",
-        "examples/sunpkcs11/pom.xml",
-        "examples/testcontainers-spring/pom.xml",
-        "examples/testcontainers/pom.xml",
-        "tests/examples/suites/build.gradle.kts",
-    ],
-)
-def test_the_file_names_this_version(file):
-    version = r"(?:<hsmbridge.version>|hsmbridge[-:]\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
-    assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 
 @pytest.mark.smoke

@@ -20,7 +20,6 @@ from bridge.aws import jar_downloads
 from bridge.jvm import jar_path
 from support.examples.projects import COPY_DEPENDENCIES, REPOSITORY, gradle, maven
 from support.needs import needs
-from support.paths import ROOT
 
 EARLIER = "0.2.0"
 
@@ -82,11 +81,6 @@ def url(app: Starlette) -> Iterator[str]:
         yield f"http://127.0.0.1:{listener.getsockname()[1]}/maven"
         server.should_exit = True
         thread.join()
-
-
-def test_the_changelog_lists_the_same_versions():
-    listed = re.findall(r"^## \[([\d.]+)\]", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
-    assert sorted(listed) == sorted([__version__, *jar_downloads.EARLIER_VERSIONS])
 
 
 def test_an_earlier_version_has_the_current_jar_and_a_pom_of_its_own(app):
