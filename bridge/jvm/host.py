@@ -69,6 +69,10 @@ def start(
     A second call returns the same provider, unless :func:`stop` was called in between. Ctrl-C and SIGTERM run your
     clean-up code even during a Java call, and end the process within five seconds.
 
+    If several Python threads will call a Java method, call it once before you start them. JPype 1.8 can crash in
+    ``JPHintsConversion::matches`` if one thread needs a Java class that another is still preparing for Python.
+    Threads that run Java code need no such call.
+
     Example:
         import jpype
         from bridge.jvm import start

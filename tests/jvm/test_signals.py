@@ -22,7 +22,8 @@ busy = threading.Semaphore(0)
 def generate():
     generator = jpype.JClass("javax.crypto.KeyGenerator").getInstance("AES", provider)
     generator.init(256)
-    busy.release()
+    generator.generateKey()
+    busy.release()  # only now may the next thread start: see the docstring of start()
     while True:
         generator.generateKey()
 def ready():
@@ -129,9 +130,9 @@ def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
     task = 'jpype.JProxy("java.lang.Runnable", dict=dict(run=generate))'
     body = f"""
     Executors.newFixedThreadPool(2).submit({task})
+    busy.acquire()
     threading.Thread(target=generate, daemon=True).start()
-    for _ in range(2):
-        busy.acquire()
+    busy.acquire()
     ready()
     time.sleep(600)"""
     code, lines = signal_program(runner, signal.SIGINT, body)
