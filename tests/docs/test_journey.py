@@ -14,7 +14,8 @@ from support.needs import needs
 
 pytestmark = pytest.mark.programs
 
-SIGNATURE = r"(?m)^[0-9a-f]{512}$"
+# The first steps name no key size, so keytool chooses: 2048 bits in JDK 17, and 3072 in JDK 21.
+SIGNATURE = r"(?m)^(?:[0-9a-f]{512}|[0-9a-f]{768})$"
 SHARING_A_HOME = [
     page
     for page in PAGES
