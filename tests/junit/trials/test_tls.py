@@ -26,7 +26,7 @@ TRIALS = (
         "JettyTest.servesMany",
         Result.FAILS,
         "search-for-each-operation",
-        "JettyTest.servesManyWithContext",
+        "JettyTest.servesManyWithCopy",
         "jetty",
     ),
     Trial("Apache HttpClient", "httpclient5", "TLS client", "ApacheClientTest.showsCertificate"),
@@ -113,6 +113,20 @@ def test_both_the_server_and_the_client_fail(trial, outcomes):
 
 def test_tomcats_note_says_that_it_is_harmless(outcomes):
     assert "Tomcat works without them" in outcomes["TomcatTest.serves"].findings()["null-encoding"]["remedy"]
+
+
+@pytest.mark.parametrize("test", ["admitsOnlyPartner", "admitsOnlyPartnerWithCopy"])
+def test_jetty_admits_the_partner_and_no_stranger_with_and_without_the_remedy(test, outcomes):
+    assert outcomes[f"JettyTest.{test}"].trace == ""
+
+
+def test_jetty_admits_only_the_stranger_with_a_context_that_has_no_trust_managers(outcomes):
+    assert outcomes["JettyTest.contextReplacesTrustStore"].trace == ""
+
+
+@pytest.mark.parametrize("test", ["choosesByAlias", "choosesByHostName"])
+def test_jetty_still_chooses_its_certificate_with_the_remedy(test, outcomes):
+    assert outcomes[f"JettyTest.{test}"].trace == ""
 
 
 def test_the_page_quotes_real_messages(outcomes):

@@ -162,7 +162,8 @@ LIBRARIES: Sequence[LibraryRemedy] = (
     LibraryRemedy(
         ("org.eclipse.jetty.",),
         _SEARCHES,
-        "Give Jetty an `SSLContext` with `setSslContext`, in place of the keystore",
+        "Let `getKeyStore` of Jetty's `SslContextFactory.Server` return a copy of the certificates. Jetty then keeps "
+        "its trust store, which it ignores after `setSslContext`",
         "jetty",
     ),
     LibraryRemedy(

@@ -1,5 +1,9 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
 import java.security.Security;
-import javax.net.ssl.KeyManagerFactory;
+import java.util.List;
+import java.util.Locale;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -34,29 +38,101 @@ class JettyTest {
   }
 
   @Test
-  void servesManyWithContext() throws Exception {
-    Handshake.tryAll(handshake -> serve(handshake, withContext(handshake.keyManagers()), 1));
-    serve(Handshake.ANY, withContext(Handshake.ANY.keyManagers()), Handshake.MANY);
+  void servesManyWithCopy() throws Exception {
+    Handshake.tryAll(handshake -> serve(handshake, withCopy(handshake), 1));
+    serve(Handshake.ANY, withCopy(Handshake.ANY), Handshake.MANY);
+  }
+
+  @Test
+  void choosesByAlias() throws Exception {
+    Handshake.tryAll(
+        handshake -> {
+          SslContextFactory.Server factory = withAllPairs();
+          factory.setCertAlias(handshake.label());
+          return serve(handshake, factory, 1);
+        });
+  }
+
+  @Test
+  void choosesByHostName() throws Exception {
+    for (String label : List.of("Shop", "Orders")) {
+      String host = label.toLowerCase(Locale.ROOT) + ".example.com";
+      assertEquals(
+          "TLSv1.3 CN=" + label, whileServing(withAllPairs(), port -> Peer.callAs(host, port)));
+    }
+  }
+
+  @Test
+  void admitsOnlyPartner() throws Exception {
+    assertEquals(List.of("peer"), admittedBy(withKeyStore(Handshake.ANY)));
+  }
+
+  @Test
+  void admitsOnlyPartnerWithCopy() throws Exception {
+    assertEquals(List.of("peer"), admittedBy(withCopy(Handshake.ANY)));
+  }
+
+  /** The reason why the remedy is not setSslContext. */
+  @Test
+  void contextReplacesTrustStore() throws Exception {
+    var factory = new SslContextFactory.Server();
+    factory.setSslContext(
+        Peer.whileJvmTrustsStranger(
+            () -> {
+              SSLContext context = SSLContext.getInstance("TLS");
+              context.init(Handshake.ANY.keyManagers().getKeyManagers(), null, null);
+              return context;
+            }));
+
+    assertEquals(List.of("stranger"), admittedBy(factory));
   }
 
   private static SslContextFactory.Server withKeyStore(Handshake handshake) throws Exception {
-    var factory = new SslContextFactory.Server();
+    return configure(new SslContextFactory.Server(), handshake);
+  }
+
+  private static SslContextFactory.Server withCopy(Handshake handshake) throws Exception {
+    return configure(new HsmSslContextFactory(), handshake);
+  }
+
+  private static SslContextFactory.Server withAllPairs() throws Exception {
+    SslContextFactory.Server factory = withCopy(Handshake.ANY);
+    factory.setKeyStorePath(Path.of(System.getProperty("hsmbridge.keystore")));
+    return factory;
+  }
+
+  private static SslContextFactory.Server configure(
+      SslContextFactory.Server factory, Handshake handshake) throws Exception {
     factory.setKeyStoreType("CloudHSM");
     factory.setKeyStorePath(handshake.keyStoreFile().toAbsolutePath());
     factory.setKeyStorePassword("changeit");
     return factory;
   }
 
-  private static SslContextFactory.Server withContext(KeyManagerFactory keyManagers)
-      throws Exception {
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keyManagers.getKeyManagers(), null, null);
-    var factory = new SslContextFactory.Server();
-    factory.setSslContext(context);
-    return factory;
+  /** Demands a certificate of the trust store, and returns the clients that get a page. */
+  private static List<String> admittedBy(SslContextFactory.Server factory) throws Exception {
+    factory.setNeedClientAuth(true);
+    factory.setTrustStore(Peer.trustStore());
+    return Peer.whileJvmTrustsStranger(() -> whileServing(factory, Peer::admittedAt));
   }
 
   private static String serve(Handshake handshake, SslContextFactory.Server factory, int clients)
+      throws Exception {
+    return whileServing(
+        factory,
+        port -> {
+          for (int i = 1; i < clients; i++) {
+            Peer.call(port, handshake.protocol());
+          }
+          return Peer.call(port, handshake.protocol());
+        });
+  }
+
+  private interface Clients<T> {
+    T call(int port) throws Exception;
+  }
+
+  private static <T> T whileServing(SslContextFactory.Server factory, Clients<T> clients)
       throws Exception {
     var configuration = new HttpConfiguration();
     configuration.addCustomizer(new SecureRequestCustomizer());
@@ -72,10 +148,7 @@ class JettyTest {
 
     try {
       server.start();
-      for (int i = 1; i < clients; i++) {
-        Peer.call(connector.getLocalPort(), handshake.protocol());
-      }
-      return Peer.call(connector.getLocalPort(), handshake.protocol());
+      return clients.call(connector.getLocalPort());
     } finally {
       server.stop();
     }

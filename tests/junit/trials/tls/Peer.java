@@ -11,13 +11,18 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -77,12 +82,51 @@ final class Peer implements AutoCloseable {
 
   /** Sends a request to a server, and returns what the client has seen. */
   static String call(int port, String protocol) throws Exception {
+    return call(port, new SSLParameters(null, new String[] {protocol}), null);
+  }
+
+  /** Does the same with TLS 1.3, and names a host (SNI). */
+  static String callAs(String host, int port) throws Exception {
+    var parameters = new SSLParameters(null, new String[] {"TLSv1.3"});
+    parameters.setServerNames(List.of(new SNIHostName(host)));
+    return call(port, parameters, null);
+  }
+
+  /** Returns which clients a server admits: the trust store's "peer", a "stranger", "anybody". */
+  static List<String> admittedAt(int port) throws Exception {
+    List<String> admitted = new ArrayList<>();
+    for (String name : List.of("peer", "stranger", "anybody")) {
+      KeyManager[] keys = name.equals("anybody") ? null : keyManagers(name).getKeyManagers();
+      try {
+        // In TLS 1.2, a refused certificate fails the client's own handshake.
+        call(port, new SSLParameters(null, new String[] {"TLSv1.2"}), keys);
+        admitted.add(name);
+      } catch (SSLException | SocketException refused) {
+        continue;
+      }
+    }
+    return admitted;
+  }
+
+  /** Lets the stranger stand for everybody whom the JVM's default CAs certify. */
+  static <T> T whileJvmTrustsStranger(Callable<T> work) throws Exception {
+    keyStore("stranger");
+    System.setProperty("javax.net.ssl.trustStore", "stranger.jks");
+    try {
+      return work.call();
+    } finally {
+      System.clearProperty("javax.net.ssl.trustStore");
+    }
+  }
+
+  private static String call(int port, SSLParameters parameters, KeyManager[] keys)
+      throws Exception {
     SSLContext context = SSLContext.getInstance("TLS", "SunJSSE");
-    context.init(null, trustManagers().getTrustManagers(), null);
+    context.init(keys, trustManagers().getTrustManagers(), null);
 
     try (var socket = (SSLSocket) context.getSocketFactory().createSocket(HOST, port)) {
       socket.setSoTimeout(PATIENCE_SECONDS * 1000);
-      socket.setEnabledProtocols(new String[] {protocol});
+      socket.setSSLParameters(parameters);
       socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
 
       var answer = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
@@ -101,8 +145,12 @@ final class Peer implements AutoCloseable {
   }
 
   static KeyManagerFactory keyManagers() throws Exception {
+    return keyManagers("peer");
+  }
+
+  private static KeyManagerFactory keyManagers(String name) throws Exception {
     var factory = KeyManagerFactory.getInstance("SunX509", "SunJSSE");
-    factory.init(keyStore(), PASSWORD);
+    factory.init(keyStore(name), PASSWORD);
     return factory;
   }
 
@@ -111,7 +159,7 @@ final class Peer implements AutoCloseable {
     KeyStore trusted = KeyStore.getInstance("PKCS12", "SUN");
     trusted.load(null, null);
     trusted.setCertificateEntry("ca", Application.ca());
-    trusted.setCertificateEntry("peer", keyStore().getCertificate("peer"));
+    trusted.setCertificateEntry("peer", keyStore("peer").getCertificate("peer"));
     return trusted;
   }
 
@@ -121,12 +169,13 @@ final class Peer implements AutoCloseable {
     return factory;
   }
 
-  private static KeyStore keyStore() throws Exception {
-    File file = new File("peer.jks");
+  private static KeyStore keyStore(String name) throws Exception {
+    File file = new File(name + ".jks");
     if (!file.exists()) {
       keytool(
-          "-genkeypair -alias peer -keyalg EC -dname CN=peer -ext san=ip:127.0.0.1"
-              + " -keystore peer.jks -storetype JKS -storepass software -keypass software");
+          ("-genkeypair -alias %1$s -keyalg EC -dname CN=%1$s -ext san=ip:127.0.0.1"
+                  + " -keystore %1$s.jks -storetype JKS -storepass software -keypass software")
+              .formatted(name));
     }
     return KeyStore.getInstance(file, PASSWORD);
   }
