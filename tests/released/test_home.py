@@ -3,6 +3,8 @@
 import hashlib
 import shutil
 import sqlite3
+import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -18,8 +20,10 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
+from bridge.store.database.schema import VERSION
 from support.cli.command import ALICE, answer, run
 from support.engine.samples import refused
+from support.tampering import execute
 from support.users import log_in
 
 DIGEST = hashlib.sha256(b"hsmbridge").digest()
@@ -158,20 +162,22 @@ def test_lowered_schema_version_does_not_hide_removed_records(released, table):
         open_home(released / "home")
 
 
-def test_home_is_not_migrated_while_the_released_version_has_it_open(released, package):
+def test_home_is_not_migrated_while_the_released_version_has_it_open(released):
+    """Each version shows that with a shared lock on the file ``generation``."""
     home = released / "home"
     program = (
-        "import sys; from pathlib import Path; from bridge.engine import Role; from bridge.store import open_home\n"
-        "session = open_home(Path(sys.argv[1])).open_session()\n"
-        "print('open', flush=True); sys.stdin.readline()\n"
-        "session.login(Role.CRYPTO_USER, 'alice', b'alice-password'); print(len(session.find({})))"
+        "import fcntl, sys; file = open(sys.argv[1]); fcntl.flock(file, fcntl.LOCK_SH)\n"
+        "print('open', flush=True); sys.stdin.read()"
     )
-    with package.start(program, home) as process:
+    command = [sys.executable, "-c", program, home / "generation"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout.readline() == "open\n"
         with refused(ReturnCode.FUNCTION_FAILED, "older hsmbridge", "hsmbridge serve --stop"):
             open_home(home)
-        assert process.communicate("go\n")[0] == "6\n"
+        assert execute(home, "SELECT version FROM schema_version") == [(4,)]
+
     open_home(home).close()
+    assert execute(home, "SELECT version FROM schema_version") == [(VERSION,)]
 
 
 def test_read_only_home_opens_without_migration(released, facts, monkeypatch):
