@@ -5,6 +5,7 @@ import io.hsmbridge.runtime.PackedRuntime;
 import io.hsmbridge.runtime.UnfitRuntimeException;
 import io.hsmbridge.text.AccessLists;
 import io.hsmbridge.text.Owners;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
 import java.io.File;

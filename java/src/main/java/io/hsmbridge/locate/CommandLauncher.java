@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.RefusalTexts;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.File;
 import java.io.IOException;

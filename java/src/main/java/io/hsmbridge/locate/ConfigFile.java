@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.json.Json;
 import io.hsmbridge.json.JsonNode;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,6 +2,7 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.socket.LocalEndpoint;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.hsmbridge.locate;
 import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.LocalEndpoint;
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

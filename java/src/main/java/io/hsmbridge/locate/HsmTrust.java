@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

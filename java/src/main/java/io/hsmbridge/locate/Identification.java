@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

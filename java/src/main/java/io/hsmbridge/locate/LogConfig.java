@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import java.nio.file.Path;
 import java.util.List;
 

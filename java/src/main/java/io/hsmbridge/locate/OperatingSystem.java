@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

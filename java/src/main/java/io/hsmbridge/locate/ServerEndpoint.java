@@ -3,6 +3,7 @@ package io.hsmbridge.locate;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.socket.Wire;
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

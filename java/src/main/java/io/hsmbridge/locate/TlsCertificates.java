@@ -2,6 +2,7 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.Text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

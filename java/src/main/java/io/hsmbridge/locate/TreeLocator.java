@@ -8,6 +8,7 @@ import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.SocketEngine;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.Text;
 import java.io.File;
 import java.io.IOException;

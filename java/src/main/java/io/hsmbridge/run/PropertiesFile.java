@@ -1,8 +1,8 @@
 package io.hsmbridge.run;
 
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.locate.Rules;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.Spellings;
 import io.hsmbridge.text.Text;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.locate.Rules;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.Spellings;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package io.hsmbridge.locate;
+package io.hsmbridge.text;
 
 import java.io.File;
 import java.io.IOException;
@@ -48,7 +48,8 @@ public final class Rules {
             });
   }
 
-  static String get(String name) {
+  /** Returns the value of a rule. */
+  public static String get(String name) {
     return TABLE.getProperty(name);
   }
 
@@ -63,7 +64,8 @@ public final class Rules {
     return rule.subList(1, rule.size());
   }
 
-  static String error(String name, Object... values) {
+  /** Returns the rule {@code error.NAME} as a sentence. */
+  public static String error(String name, Object... values) {
     return get("error." + name).formatted(values) + ".";
   }
 }
