@@ -5,10 +5,10 @@ first. A library starts one relay, with a socket as its standard input. For each
 one, so the relay needs no file, and serves forked workers also after they have changed their user. It ends when the
 last process has closed its end. ``bridge/pkcs11/native/tree/relay.c`` is the other side.
 
-A request begins with a line. If the byte ``?`` came with its socket, the relay first sends that byte back as a receipt.
+A request begins with a line, and the relay first sends the byte ``?`` back as a receipt.
 
-``describe`` is answered with lines of fields, separated by tabs: ``log``, ``version``, and then ``slot`` for each
-cluster or else ``error``. A slot's name begins a connection to its cluster.
+``describe`` is answered with lines of fields, separated by tabs: ``release`` with the protocol's number, ``log``,
+``version``, and then ``slot`` for each cluster or else ``error``. A slot's name begins a connection to its cluster.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from bridge.client.carrier import Carrier
 from bridge.client.configuration import Configuration, default_log
 from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
+from bridge.contract.release import PROTOCOL, RELEASE
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.operating_system import system_name
 from bridge.locate.slot_options import SlotOptions
@@ -55,15 +56,14 @@ class Relay:
                 return
             for descriptor in descriptors:
                 library = socket.socket(fileno=descriptor)
-                threading.Thread(target=self._serve, args=(library, data == _RECEIPT)).start()
+                threading.Thread(target=self._serve, args=(library,)).start()
 
-    def _serve(self, library: socket.socket, wants_receipt: bool) -> None:
+    def _serve(self, library: socket.socket) -> None:
         # After an OSError one side is gone, and the other sees its connection end.
         with library, suppress(OSError):
             with library.makefile("rb", buffering=0) as stream:
                 line = stream.readline(_NAME_LENGTH + 1)
-            if wants_receipt:
-                library.sendall(_RECEIPT)
+            library.sendall(_RECEIPT)
 
             if line == _DESCRIBE:
                 description = "".join(f"{each}\n" for each in self._describe())
@@ -89,6 +89,7 @@ class Relay:
         advice = ""
         if log.file:
             advice = self._component.advice("log", log.file)
+        yield f"release\t{PROTOCOL}\t{RELEASE}"
         yield f"log\t{log.interval}\t{printable(log.file or '')}\t{printable(advice)}"
         yield f"version\t{self._component.tree.sdk_version()}"
         yield from lines

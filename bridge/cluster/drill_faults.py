@@ -161,11 +161,8 @@ def edit_plan(home: Path) -> Iterator[Plan]:
             try:
                 yield plan
             finally:
-                # Without the defaults, an older command can read the plan of each drill that has no newer field.
-                defaults = asdict(Plan())
-                chosen = {name: value for name, value in asdict(plan).items() if value != defaults[name]}
                 file.seek(0)
-                file.write(f"{json.dumps(chosen)}\n")
+                file.write(f"{json.dumps(asdict(plan))}\n")
 
 
 def _is_marked(hsms: HsmGroup) -> bool:

@@ -18,7 +18,7 @@ def record_if_finding(session: Session, error: HsmError, work: Work | None = Non
     name = finding_of(error)
     if name and not error.is_recorded:
         error.is_recorded = True
-        with suppress(HsmError):  # the daemon is older or gone, and the program must get its own error
+        with suppress(HsmError):  # the daemon is gone, and the program must get its own error
             session.record_refusal(name, detail_of(error), "", work)
 
 

@@ -34,9 +34,9 @@ _NOT_IN_PROTOCOL = {
     "logged_in",
     "make_iv",
     "token",
-    "use_addition",
     "is_restarting",
     "user_name",
+    "withdraw_kept_login",
 }
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""
 
@@ -171,13 +171,11 @@ class Operation(NamedTuple):
     result: Codec
 
     def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
-        """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
+        """Return the arguments of a request, without the ``later`` ones if they have their defaults: that is quick."""
         encoded = [codec.encode(values[name]) for name, codec in self.arguments.items()]
-        for count in (self.marks.later, self.marks.latest):
-            if not count:
-                continue
-            newer = list(self.arguments.items())[-count:]
-            defaults = [codec.encode(self.signature.parameters[name].default) for name, codec in newer]
+        if count := self.marks.later:
+            later = list(self.arguments.items())[-count:]
+            defaults = [codec.encode(self.signature.parameters[name].default) for name, codec in later]
             if encoded[-count:] == defaults:
                 return encoded[:-count]
 

@@ -9,7 +9,6 @@ import msgpack
 
 from bridge.engine import HsmError, ReturnCode
 
-VERSION = 1
 MAX_FRAME = 1024 * 1024  # bytes, without the length
 MAX_FRAME_BEFORE_LOGIN = 16 * 1024
 MAX_ENTRIES = 256  # of an array or a map in a request
@@ -103,7 +102,7 @@ def encode_success(number: int, result: object) -> bytes:
 def encode_refusal(number: int, code: ReturnCode, message: str, finding: str = "") -> bytes:
     """Return the frame of an error; the number is 0 if it belongs to no request.
 
-    Give a ``finding`` only to a client that has asked for it: released ones expect the message alone.
+    Give a ``finding`` only to a client that has asked for it; the provider reads the message alone.
     """
     text = message[:_MAX_MESSAGE]
     content = (text, finding) if finding else text

@@ -1,17 +1,17 @@
-"""Look up, check and execute requests: the operations of a session, and a few older forms of them."""
+"""Look up, check and execute requests: the operations of a session, and a few short forms of them."""
 
 from __future__ import annotations
 
 import itertools
 import logging
 from collections.abc import Callable, Mapping, Sequence
-from types import NoneType
 from typing import Any, NamedTuple
 
 from bridge import __version__
 from bridge.contract.failed_calls import record_if_finding
 from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, Operation, codec_of, operations_of
 from bridge.contract.protocol_frames import encode_refusal, encode_success
+from bridge.contract.release import PROTOCOL
 from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
 from bridge.engine.errors import NO_FINDING
@@ -80,23 +80,14 @@ class Method(NamedTuple):
     quick: int
 
 
-def _method(
-    call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: bool = False, later: int = 0, latest: int = 0
-) -> Method:
-    """Build a method that also accepts older requests, without the last ``later`` or ``latest`` arguments."""
+def _method(call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: bool = False, later: int = 0) -> Method:
+    """Build a method that also accepts requests without the last ``later`` arguments."""
     types = [codec.types for codec in codecs]
-    oldest = types[: len(types) - later]
-    middle = types[: len(types) - latest]
-    if later - latest == 1:
-        middle[-1] = tuple(kind for kind in middle[-1] if kind is not NoneType)  # it is left out if there is none
-
-    forms = [oldest, middle]
-    if latest:
-        forms.append(types)
-    signatures = frozenset(signature for form in forms for signature in itertools.product(*form))
+    short = types[: len(types) - later]
+    signatures = frozenset([*itertools.product(*short), *itertools.product(*types)])
 
     if quick:
-        return Method(call, signatures, len(oldest))
+        return Method(call, signatures, len(short))
     return Method(call, signatures, _NEVER_QUICK)
 
 
@@ -141,11 +132,12 @@ def method_of(operation: Operation) -> Method:
 
     is_plain = not reads and at is None and write is None
     target = name if is_plain else call
-    return _method(target, codecs, quick=marks.quick, later=marks.later, latest=marks.latest)
+    return _method(target, codecs, quick=marks.quick, later=marks.later)
 
 
-def _info(context: RequestContext) -> dict[str, str]:
-    return {"VERSION": __version__, "HOME": context.home, "MODE": context.session.settings.mode.value}
+def _info(context: RequestContext) -> dict[str, object]:
+    mode = context.session.settings.mode.value
+    return {"VERSION": __version__, "PROTOCOL": PROTOCOL, "HOME": context.home, "MODE": mode}
 
 
 def _login(context: RequestContext, user: str, password: bytes) -> None:
@@ -193,9 +185,8 @@ def _record_finding(session: Any, _method: str, error: HsmError) -> None:
 class RequestContext(NamedTuple):
     """The session that requests go to, the home, the client's name for the log, and the methods on offer.
 
-    ``reword`` makes the message of a refusal name the commands that this client has. With ``names_threads``, the
-    number of a request is that of the client's thread; otherwise all its threads count as one. ``record`` gets
-    the session, the method and the error of each refused request. With ``tells_findings``, answers name the finding.
+    ``reword`` makes the message of a refusal name the commands that this client has. ``record`` gets the session, the
+    method and the error of each refused request. With ``tells_findings``, answers name the finding.
     """
 
     session: Any
@@ -203,7 +194,6 @@ class RequestContext(NamedTuple):
     client: str = ""
     methods: Mapping[str, Method] = METHODS
     reword: Callable[[str], str] = str
-    names_threads: bool = False
     record: Callable[[Any, str, HsmError], None] = _record_finding
     tells_findings: bool = False
 
@@ -234,12 +224,11 @@ def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> 
 
 def execute(number: int, name: str, context: RequestContext, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
     """Execute a request; return the response as a frame, and whether it is an error."""
-    CALLER.thread = number if context.names_threads else 0
+    CALLER.thread = number
     try:
         method = context.methods[name]
         call = method.call
         if tuple(map(type, arguments)) not in method.signatures:
-            # These words are part of the protocol: see bridge.contract.released_daemons.
             raise InvalidValue(
                 "The arguments have another number or other types than the method's; see docs/development/protocol.md."
             )

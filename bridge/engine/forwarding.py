@@ -48,11 +48,10 @@ class ForwardingSession(Session, ABC):
     settings = forward_property(Session.settings)
     strictness = forward_property(Session.strictness)
     record_finding = forward(Session.record_finding)
-    use_addition = Session.use_addition
     record_refusal = forward(Session.record_refusal)
     record_failure = forward(Session.record_failure)
     record_clue = forward(Session.record_clue)
-    withdraw_addition = forward(Session.withdraw_addition)
+    withdraw_kept_login = forward(Session.withdraw_kept_login)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)
     hsms = forward(Session.hsms)

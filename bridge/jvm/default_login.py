@@ -8,13 +8,12 @@ from pathlib import Path
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Session
-
-_FINDING = "kept-login"
+from bridge.engine.operations.program_requests import KEPT_LOGIN
 
 _BEFORE_LOGIN = (
     "info",
     "strictness",
-    "useAddition",
+    "recordFinding",
     "recordRefusal",
     "recordFailure",
     "recordClue",
@@ -76,10 +75,10 @@ class DefaultLogin:
     def _record_note(self, session: Session) -> None:
         # At once, not at the end: a service may be killed, or still run when somebody asks for the report.
         if self._is_reported and not self._has_note:
-            session.record_finding(_FINDING)
+            session.record_finding(KEPT_LOGIN)
             self._has_note = True
 
     def _withdraw_note(self, context: RequestContext) -> None:
         if self._has_note and self._home.samefile(context.home):
-            context.session.withdraw_addition(_FINDING, "", "")
+            context.session.withdraw_kept_login()
             self._has_note = False

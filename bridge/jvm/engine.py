@@ -147,11 +147,7 @@ class JPypeHost:
         repeats = "repeats" not in requested or bool(requested["repeats"])
         rules = session_rules({**options, **self._rules}, repeats=repeats)
 
-        session = found.open_session(rules)
-        if rules.program is None:
-            session.record_finding("older-client", "hsmbridge-jce")
-
-        return RequestContext(session, os.fspath(found.home), names_threads="numbers" in requested)
+        return RequestContext(found.open_session(rules), os.fspath(found.home))
 
     @java_method
     def ask(self, session: Any, request: Any) -> bytes:

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
+from bridge.contract.release import PROTOCOL, mismatch
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.class_path import extend_class_path
 from bridge.jvm.default_login import DefaultLogin
@@ -92,8 +93,9 @@ def start(
 
     Raises:
         HsmError: as :func:`bridge.store.open_home`; ``FUNCTION_FAILED`` if the jar is missing, or a running JVM has
-            AWS's jar; ``ACTION_PROHIBITED`` if this process serves another HSM, user or clusters, or has lost
-            its JVM by a fork or a shutdown; ``PIN_INCORRECT`` or ``PIN_LOCKED`` if the login is refused.
+            AWS's jar or one of another release; ``ACTION_PROHIBITED`` if this process serves another HSM, user or
+            clusters, or has lost its JVM by a fork or a shutdown; ``PIN_INCORRECT`` or ``PIN_LOCKED`` if the login is
+            refused.
         NoJdk: if there is no JDK.
     """
     refuse_lost_jvm()
@@ -158,7 +160,7 @@ def prepare_jvm(classpath: Sequence[Path | str]) -> None:
     """Prepare the running JVM for the provider, whoever has started it, and add jars and folders.
 
     Raises:
-        HsmError: ``FUNCTION_FAILED`` if the jar is missing, or AWS's jar comes before it.
+        HsmError: ``FUNCTION_FAILED`` if the jar is missing, or AWS's jar or one of another release comes before it.
     """
     extend_class_path([str(entry) for entry in (jar_path(), *classpath)])
 
@@ -170,6 +172,11 @@ def prepare_jvm(classpath: Sequence[Path | str]) -> None:
             "The JVM of this process has AWS's CloudHsmProvider, which would connect to a real cluster: "
             "take AWS's jar off the class path of jpype.startJVM().",
         )
+
+    jar = jpype.JClass("io.hsmbridge.hosted.InProcess")
+    if getattr(jar, "PROTOCOL", None) != PROTOCOL:
+        remedy = "Take that jar off the class path of jpype.startJVM(), since hsmbridge adds its own"
+        raise mismatch("the jar in its JVM", getattr(jar, "RELEASE", None), remedy)
 
     jpype.JException.__reduce__ = _pickle_exception
     atexit.unregister(_stop_cleaner)

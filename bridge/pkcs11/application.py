@@ -52,22 +52,13 @@ _OPTIONAL_FUNCTIONS = frozenset(
 class Application(ObjectCalls, Operations):
     """All calls of a C program over one connection."""
 
-    _is_first_release = False
-
-    @operation(name="ready")
-    def use_first_release(self, _session: int) -> None:
-        """Note that the caller is the first released module, which fills in ``CK_TOKEN_INFO`` itself."""
-        self._is_first_release = True
-
-    def describe(self, _session: int) -> object:
+    def describe(self, _session: int) -> bytes:
         """Return the cluster's ``CK_TOKEN_INFO``; the module adds its session counts."""
         serial = self._session.token_serial().hex().upper()
         flags = _TOKEN_FLAGS
         if self._standard:
             flags |= CkfToken.USER_PIN_INITIALIZED  # NSS needs it, and AWS's library does not set it
         versions = _HARDWARE + _FIRMWARE
-        if self._is_first_release:
-            return [_LABEL, _MODEL, serial[:16], flags, MIN_PASSWORD_LENGTH, MAX_PASSWORD_LENGTH, *versions]
 
         texts = f"{_LABEL:32}{_MANUFACTURER:32}{_MODEL:16}{serial:16.16}".encode()
         numbers = (
@@ -97,7 +88,7 @@ class Application(ObjectCalls, Operations):
         return [*row.sizes, row.flags]
 
     def callback(self, _session: int) -> None:
-        """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
+        """Record a session with a callback; the module knows the strict mode's refusal by its code."""
         self._record_finding("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
 
     def refused(self, _session: int, name: str, detail: str) -> None:

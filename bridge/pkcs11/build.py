@@ -22,6 +22,7 @@ HEADERS = _HERE / "include"
 _SOURCES = _HERE / "native"
 _FOR_HOMES = ("daemon.c", "local.c")
 _LOCATE = _HERE.parent / "locate"
+_VERSION = _HERE.parent / "__init__.py"
 
 _OPTIONS = (
     "-std=c11",
@@ -67,13 +68,17 @@ def compiler() -> list[str] | None:
 
 
 def rule_macros() -> list[str]:
-    """Return the compiler options that define the rules for finding the HSM; a list becomes several strings."""
+    """Return the compiler options that define the release and the rules; a list becomes several strings."""
     rules = runpy.run_path(str(_LOCATE / "rules.py"))["RULES"]
+    version = runpy.run_path(str(_VERSION))["__version__"]
+    protocol = rules["release.protocol"]
 
-    options = []
+    options = [f"-DPROTOCOL={protocol}", f'-DRELEASE="{rules["release.name"] % (version, protocol)}"']
     for name, value in rules.items():
-        if name.startswith(("home.", "file.", "daemon.", "run.", "tree.")):
-            macro = name.upper().replace(".", "_")
+        macro = name.upper().replace(".", "_")
+        if name.startswith("release."):
+            options.append(f'-DRULE_{macro}="{value}"')
+        elif name.startswith(("home.", "file.", "daemon.", "run.", "tree.")):
             strings = ", ".join(f'"{item}"' for item in value.split(", "))
             options.append(f"-DRULE_{macro}={strings}")
     return options
@@ -81,7 +86,7 @@ def rule_macros() -> list[str]:
 
 def is_current() -> bool:
     """Return whether all libraries exist and are as new as their sources."""
-    files = [*_SOURCES.rglob("*"), *HEADERS.iterdir(), _LOCATE / "rules.properties", Path(__file__)]
+    files = [*_SOURCES.rglob("*"), *HEADERS.iterdir(), _LOCATE / "rules.properties", _VERSION, Path(__file__)]
     newest = max(file.stat().st_mtime for file in files)
     return all(library.path.exists() and library.path.stat().st_mtime >= newest for library in _LIBRARIES)
 

@@ -80,9 +80,9 @@ class Calls:
         """Set up one connection from two options of ``hello``, each a list of words.
 
         ``behavior``: ``standard`` allows what PKCS#11 has and CloudHSM's library refuses; ``certificates``;
-        ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
-        ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches
-        and ``system=NAME``. The option ``program`` ends with the program's name, after a space.
+        ``availability``. ``configuration``: ``no-address`` (no file names the HSM), ``no-check``, ``no-retry``, the key
+        wrap mapping, and from a tree ``component=NAME`` with its switches and ``system=NAME``.
+        The option ``program`` ends with the program's name, after a space.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for an unknown word in ``behavior``.

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from bridge.engine.findings.ivs import UNREAD_IV
-from bridge.engine.findings.observations import COMPLETE, LOST, Observation, Outcome
+from bridge.engine.findings.observations import LOST, Observation, Outcome
 from bridge.production.earlier_releases import upgraded
 from bridge.production.twin_cluster import with_twin
 from bridge.store.disk.errors import translate_errors
@@ -37,10 +37,8 @@ def collect(home: Path, run: str = "", *, take: bool = False, only: Sequence[Pat
     with translate_errors(home):
         for folder in only or folders_of(home):
             stored = _stored(folder, run, take=take)
-            if Observation("login") in stored:  # not COMPLETE
-                observations[Observation("older-daemon")] = 1
             for each, count in with_twin(folder, upgraded(stored)).items():
-                observations[Observation("login") if each.place == COMPLETE else each.without_key()] += count
+                observations[each.without_key()] += count
 
         if not can_record(home):
             observations[Observation(LOST)] = 1

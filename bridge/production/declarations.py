@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RETIRED
 
 Reasons = Mapping[str, str]
 """The reason for each finding."""
@@ -57,13 +57,15 @@ class Declarations(NamedTuple):
 
 
 def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
-    """Return the reasons, each on one line.
+    """Return the reasons, each on one line, without those of retired findings.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an unknown finding or a blank reason.
     """
     checked = {}
     for name, reason in reasons.items():
+        if name in RETIRED:
+            continue
         if name not in FINDINGS:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, _unknown_finding(str(name)))
         if not isinstance(reason, str) or not reason.strip():

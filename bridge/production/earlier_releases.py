@@ -1,4 +1,4 @@
-"""Read the counts of releases up to 0.5.0, in folders and in files of runs, as today's observations."""
+"""Read the counts of earlier releases, in folders and in files of runs, as today's observations."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 from bridge.engine.findings.habits import FEW
 from bridge.engine.findings.observations import Observation, Outcome
-from bridge.engine.findings.rules.table import FORBIDDEN
+from bridge.engine.findings.rules.table import FORBIDDEN, RETIRED
 from bridge.production.declarations import ACCEPTED, TOO_FEW_HSMS
 
 _SERVED = "served-operations"
@@ -21,12 +21,14 @@ def upgraded(stored: Mapping[Observation, int]) -> Counter[Observation]:
         if not each.outcome and stored.get(Observation(_SERVED, each.name, each.place), 0) > FEW * count:
             continue
 
+        if each.name == "login":  # it had a mark in the place
+            each = each._replace(place="")
         if each.name == "fips-weak-hash":
             each = each._replace(name="ecdsa-weak-hash")
         if each.detail == FORBIDDEN and not each.outcome:
             each = each._replace(outcome=Outcome.REFUSED)
         if each.name == TOO_FEW_HSMS and each.declared:
             each = each._replace(outcome=ACCEPTED)
-        if each.name not in (_SERVED, "large-cipher"):
+        if each.name not in (_SERVED, "large-cipher", *RETIRED):
             observations[each] += count
     return observations

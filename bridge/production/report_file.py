@@ -18,7 +18,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RETIRED
 from bridge.locate.runs import KEPT_RUNS, RUN, is_named
 from bridge.production.code_versions import Code, Versions
 from bridge.production.declarations import Declarations
@@ -260,7 +260,8 @@ def _parse(content: Report, changed: float) -> ReportFile:
         )
 
     # Such a finding would be taken for an operation, and pass.
-    if any(finding["row"] not in FINDINGS for section in SECTIONS for finding in content[section]):
+    names = {finding["row"] for section in SECTIONS for finding in content[section]}
+    if names - FINDINGS.keys() - RETIRED:
         raise ValueError("it has findings of a newer release of hsmbridge, which you need to judge it")
     if not content["parts"]:
         raise ValueError("it is damaged")

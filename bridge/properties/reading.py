@@ -9,6 +9,7 @@ from typing import Any
 
 from bridge.engine.errors import HsmError
 from bridge.engine.model.profiles import mode_of
+from bridge.production.declarations import checked_reasons
 from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, unescaped, unquoted, with_slashes
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
@@ -60,6 +61,9 @@ def _parse(file: Path, content: bytes, _folder: str) -> Properties:
             if len(_readings(line, SETTINGS[field])) > 1:
                 cause += f" {_WHERE_A_LABEL_ENDS}"
             raise line.error(cause)
+
+    for field in values.keys() & {"accepted", "expected"}:
+        values[field] = checked_reasons(values[field])  # without retired findings
 
     properties = Properties(**values)
     _require_consistent(properties)

@@ -8,15 +8,14 @@ from typing import Any, Literal
 
 from bridge import __version__
 from bridge.contract.operation_table import OPERATIONS, Operation
-from bridge.contract.protocol_frames import VERSION
-from bridge.contract.released_daemons import lacks_method
+from bridge.contract.release import OTHER_RELEASE, PROTOCOL, mismatch_of_daemon, mismatch_of_server, release_in
 from bridge.contract.value_encoding import InvalidValue
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.state.session import session_closed
 from bridge.locate.runs import run_variables
-from bridge.server.endpoint import dial, has_client_identity, missing_certificate_error
+from bridge.server.endpoint import UNIX, dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
 from bridge.typing_override import override
 
@@ -100,13 +99,7 @@ class RemoteSession(ForwardingSession):
         if self._closed:
             raise session_closed()
 
-        try:
-            response = self._link.call(operation.method, *arguments)
-        except HsmError as error:
-            if operation.name.startswith("partial_") and lacks_method(error):
-                return []  # an older daemon does not report what some of its HSMs lack
-            raise
-
+        response = self._link.call(operation.method, *arguments)
         try:
             return operation.result.decode(response)
         except (InvalidValue, HsmError):
@@ -136,13 +129,12 @@ def connect(
         cluster: identifier of a cluster that the daemon's ``HSMBRIDGE_CLUSTERS`` names; None for its own home.
         timeout: seconds for connecting, and for each request with its response.
         min_hsms: see :class:`bridge.engine.SessionRules`.
-        rules: further options of ``hello``, which the daemon must apply; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
+        rules: further options of ``hello``; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
         failures: who records the calls that fail without a finding, for the report.
-        place: see :class:`bridge.engine.SessionRules`; older daemons ignore it.
+        place: see :class:`bridge.engine.SessionRules`.
 
     Raises:
-        HsmError: as :func:`bridge.server.endpoint.dial`, or if the daemon refuses ``hello``;
-            ``FUNCTION_NOT_SUPPORTED`` if it does not support one of the rules.
+        HsmError: as :func:`bridge.server.endpoint.dial`, and as :func:`open_session`.
     """
     strictness_from_env()  # refuse a mistyped variable before anything else
 
@@ -170,39 +162,36 @@ def open_session(
     """Open a session over a new connection, or close that; :func:`connect` describes the other arguments.
 
     Args:
-        system: the client's operating system, for the report; older daemons ignore it.
+        system: the client's operating system, for the report.
 
     Raises:
-        HsmError: as :meth:`Link.call`; ``FUNCTION_NOT_SUPPORTED`` if the daemon does not support one of the rules.
+        HsmError: as :meth:`Link.call`; ``FUNCTION_FAILED`` if the daemon is of another release.
     """
     try:
         as_aws = strictness_from_env()
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
-        options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
+        options = {"cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
         options["failures"] = failures
         options["place"] = place
         options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 
-        response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})
-        if rules and not (isinstance(response, dict) and rules.items() <= response.items()):
-            raise _older_daemon_error(link, rules)
+        _say_hello(link, {"client": f"hsmbridge {__version__}", **chosen_options})
     except BaseException:
         link.close()
         raise
     return RemoteSession(link)
 
 
-def _older_daemon_error(link: Link, rules: Mapping[str, object]) -> HsmError:
-    if "component" in rules:
-        remedy = "update it"
-    elif "as_aws" in rules:
-        remedy = "update it, or test without --as-aws"
-    else:
-        remedy = "update it, or make the key with `hsmbridge key`"
+def _say_hello(link: Link, options: Mapping[str, object]) -> None:
+    try:
+        link.call(HELLO, [PROTOCOL], options)
+    except HsmError as error:
+        if error.code is not OTHER_RELEASE:
+            raise
 
-    return HsmError(
-        ReturnCode.FUNCTION_NOT_SUPPORTED,
-        f"The daemon at {link.where} is of an older release, which ignores the rules ({', '.join(rules)}): {remedy}.",
-    )
+        release = release_in(error.message)
+        if link.where.startswith(UNIX):
+            raise mismatch_of_daemon(Path(link.where.removeprefix(UNIX)).absolute().parent, release) from None
+        raise mismatch_of_server(link.where, release) from None

@@ -15,10 +15,12 @@ from typing import Any
 
 from bridge.cluster import Cluster, Clusters
 from bridge.contract.failed_calls import record_failed_call
-from bridge.contract.protocol_frames import MAX_FRAME, VERSION
+from bridge.contract.protocol_frames import MAX_FRAME
+from bridge.contract.release import OTHER_RELEASE, PROTOCOL, refusal_of_client
 from bridge.contract.remedies import for_component
 from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
 from bridge.engine.operations.doors import require_connection
@@ -30,7 +32,6 @@ from bridge.server.metrics import Counters, SessionTotals
 from bridge.server.peer_identity import door_of
 
 OWNER_SESSIONS = 200  # extra ones for the home's owner, so that network clients cannot take them all
-_RECORDING_CLIENTS = ("hsmbridge-jce", "hsmbridge-pkcs11")  # since 0.4.0 they name their program
 _CLIENT_NAME = re.compile(r"[ -~]{0,64}")
 
 _log = logging.getLogger(__name__)
@@ -74,22 +75,28 @@ class Sessions:
         """Open or join a session; return it, the connection's view of it, and the answer to ``hello``.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for invalid arguments; ``FUNCTION_FAILED`` if there is no common version;
+            HsmError: ``ARGUMENTS_BAD`` for invalid arguments; ``FUNCTION_FAILED`` for a client of another release;
                 ``SESSION_HANDLE_INVALID`` if the session to join has ended; ``SESSION_COUNT`` if there is no room;
                 ``DEVICE_REMOVED`` without the certificate that mutual TLS asks for; and as :meth:`Clusters.find`.
         """
         options = _parse_hello(arguments)
+        try:
+            return self._admit(identity, options)
+        except HsmError as error:
+            if error.code is OTHER_RELEASE:  # the client would blame the release
+                raise restated(error, code=ReturnCode.DEVICE_ERROR) from None
+            raise
+
+    def _admit(self, identity: bytes, options: Mapping[str, object]) -> tuple[Entry, RequestContext, dict[str, object]]:
         interface = self._interface(options.get("interface"))
 
-        answer: dict[str, object] = {"protocol": VERSION, "max_frame": MAX_FRAME, "max_data": MAX_DATA_BYTES}
+        answer: dict[str, object] = {"max_frame": MAX_FRAME, "max_data": MAX_DATA_BYTES}
         if options.get("session") is not None:
             token = _require_type("session", options["session"], bytes)
             entry = self._join(identity, hashlib.sha256(token).digest())
         else:
             token = secrets.token_bytes(32)
             entry = self._open(identity, hashlib.sha256(token).digest(), options, interface)
-            # Echo the rules, so that a client can detect an older daemon that ignores them.
-            answer |= {name: options[name] for name in RULES if name in options}
 
         try:
             served = _served_for(interface, entry.served, options, identity)
@@ -119,16 +126,12 @@ class Sessions:
         state = SessionState(cluster.presence)
         session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
 
-        client_name = _client_name(options)
         if len(self._entries) >= MAX_CLIENTS and door.is_owner:
             session.record_finding("clients")
-        if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
-            session.record_finding("older-client", client_name)
         if "system" in rules and not has_aws_client(rules["system"]):
             session.record_finding("other-system", rules["system"])
 
-        names_threads = options.get("numbers") == "threads"
-        served = RequestContext(session, str(cluster.home), client_name, reword=reword, names_threads=names_threads)
+        served = RequestContext(session, str(cluster.home), _client_name(options), reword=reword)
         if options.get("failures") == "client":
             served = served._replace(tells_findings=True)
         elif options.get("failures") == "daemon":
@@ -261,21 +264,13 @@ def _no_session() -> HsmError:
 def _parse_hello(arguments: tuple[object, ...]) -> dict[str, object]:
     match arguments:
         case (tuple(versions), dict(options)):
-            _require_version(versions)
+            if versions != (PROTOCOL,):
+                raise refusal_of_client()
             return options
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
-        "hello takes an array of versions and a map of options; see docs/development/protocol.md.",
+        "hello takes an array with the protocol's number, and a map of options; see docs/development/protocol.md.",
     )
-
-
-def _require_version(versions: tuple[object, ...]) -> None:
-    if VERSION not in versions:
-        raise HsmError(
-            ReturnCode.FUNCTION_FAILED,
-            f"This daemon speaks version {VERSION} of the protocol, and the client does not: "
-            "use the jar that `hsmbridge jar` names, and the daemon of the same release.",
-        )
 
 
 def _require_type(name: str, value: object, kind: type) -> Any:

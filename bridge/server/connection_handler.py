@@ -250,7 +250,6 @@ class Connection(Peer):
         if served is None:
             answer, failed = self._answer_hello(number, name, arguments)
         elif method is None:
-            # These words are part of the protocol: see bridge.contract.released_daemons.
             self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
             return True
         elif refusal:

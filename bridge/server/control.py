@@ -128,7 +128,7 @@ def stop(home: Path) -> bool:
 
 
 def _ask_to_stop(home: Path, name: str) -> None:
-    """Signal a daemon that has a process to itself, as those of all earlier releases have; leave any other a note."""
+    """Signal a daemon that has a process to itself; leave any other a note."""
     if name.isdigit() and can_fork():
         send_signal(int(name), "SIGTERM")
         # A suspended process would not see the signal.

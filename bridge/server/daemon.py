@@ -14,12 +14,13 @@ from pathlib import Path
 
 from bridge import __version__
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
+from bridge.contract.release import PROTOCOL
 from bridge.contract.request_dispatch import METHODS, Interface
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.server import metrics
 from bridge.server.accept_loop import Keeper, Server
-from bridge.server.home_lock import AlreadyServed, HomeLock, is_served
+from bridge.server.home_lock import HomeLock
 from bridge.server.hsm_listeners import HsmListeners
 from bridge.server.link import HELLO
 from bridge.server.listeners import SOCKET, Address, tcp_listener
@@ -38,8 +39,6 @@ _log = logging.getLogger(__name__)
 
 _OPEN_FILES = 4096
 _SWITCH_SECONDS = 0.0002  # Python's thread switch interval; a signature may wait for five of them
-_CLOSE_SECONDS = 2.0
-_POLL_SECONDS = 0.05
 
 
 @dataclass(frozen=True)
@@ -141,6 +140,7 @@ class Daemon:
         """Return the fields of the status file that are known before the daemon runs."""
         facts: dict[str, object] = {
             "version": __version__,
+            "protocol": PROTOCOL,
             "started": real_time.now().isoformat(timespec="seconds").replace("+00:00", "Z"),
             "on-demand": self._service.on_demand,
         }
@@ -224,29 +224,15 @@ def require_writable(home: Path) -> None:
 def open_cluster(home: Path, passphrase: Passphrase) -> tuple[Cluster, KnownPassphrase]:
     """Open a home. Also return the passphrase for further clusters."""
     if isinstance(passphrase, KnownPassphrase):
-        return _open_when_free(home, passphrase), passphrase
+        return Cluster(home, passphrase), passphrase
 
     asked = functools.cache(passphrase)
-    cluster = _open_when_free(home, asked)
+    cluster = Cluster(home, asked)
 
     known = passphrase_from_environment()
     if known is None and asked.cache_info().currsize:
         known = asked()
     return cluster, KnownPassphrase(known)
-
-
-def _open_when_free(home: Path, passphrase: Passphrase) -> Cluster:
-    """Open a home; retry briefly, because a daemon of an older version keeps it locked while it exits."""
-    end = real_time.monotonic() + _CLOSE_SECONDS
-    while True:
-        try:
-            return Cluster(home, passphrase)
-        except HsmError as error:
-            if error.code is ReturnCode.FUNCTION_FAILED and is_served(home):
-                raise AlreadyServed(home) from None
-            if error.code is not ReturnCode.FUNCTION_FAILED or real_time.monotonic() > end:
-                raise
-        real_time.sleep(_POLL_SECONDS)
 
 
 def _method_names(service: Service) -> list[str]:

@@ -5,18 +5,17 @@ from __future__ import annotations
 import json
 import os
 import secrets
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.server.older_daemons import mark_as_known, record_if_older
 from bridge.store.disk.layout import options_for_hsm
 from bridge.store.disk.private_files import open_shared, replace_file
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.disk.throwaway import is_abandoned
 from bridge.system import real_time
-from bridge.system.files import open_file, read_at, remove_open_file, write_at
+from bridge.system.files import open_file, remove_open_file, write_at
 from bridge.system.locks import try_lock, unlock
 
 LOCK = "serve.lock"  # holds the daemon's name: its process id, and after a colon more if it must get no signal
@@ -26,7 +25,6 @@ LOG = "serve.log"
 
 _LOCK_TRIES = 5
 _PAUSE_SECONDS = 0.02
-_NAME_BYTES = 20
 
 
 class AlreadyServed(HsmError):
@@ -65,8 +63,6 @@ class HomeLock:
     def _take(self) -> None:
         for _ in range(_LOCK_TRIES):
             if try_lock(self._descriptor):
-                previous_name = read_at(self._descriptor, _NAME_BYTES, 0)
-                record_if_older(self._home, previous_name, has_ended=True)
                 os.ftruncate(self._descriptor, 0)
                 remove_open_file(self._home / STOP)
                 return
@@ -84,7 +80,6 @@ class HomeLock:
 
     def _write(self, name: bytes) -> None:
         self._name = name
-        mark_as_known(self._home, name)
         write_at(self._descriptor, name, 0)
 
     def write_record(self, facts: Mapping[str, object]) -> None:
@@ -160,10 +155,3 @@ def is_served(home: Path) -> bool:
     finally:
         os.close(descriptor)
     return not is_free
-
-
-def record_older_daemons(folders: Iterable[Path]) -> None:
-    """Tell the report of each folder whose last daemon, running or not, is too old to record all uses."""
-    for folder in folders:
-        with suppress(OSError):  # it has never had a daemon
-            record_if_older(folder, (folder / LOCK).read_bytes(), has_ended=not is_served(folder))

@@ -141,7 +141,7 @@ def _refusal(code: int, content: object) -> HsmError:
             message = text
             finding = name
 
-    if code not in set(ReturnCode):  # a daemon of a later release may have more codes
+    if code not in set(ReturnCode):  # any program may answer at an address
         code = ReturnCode.GENERAL_ERROR
     return HsmError(ReturnCode(code), message, finding=finding, is_recorded=bool(finding))
 

@@ -13,8 +13,10 @@ from typing import Any
 
 import msgpack
 
-from bridge.contract.protocol_frames import VERSION, MalformedFrame, encode_frame
+from bridge.contract.protocol_frames import MalformedFrame, encode_frame
+from bridge.contract.release import OTHER_RELEASE, PROTOCOL, mismatch_of_daemon
 from bridge.engine.errors import HsmError
+from bridge.locate.rules import RULES
 from bridge.server.home_lock import RECORD, is_served
 from bridge.server.link import HELLO, exchange
 from bridge.server.listeners import SOCKET
@@ -29,6 +31,7 @@ _MAX_TIMEOUT = 86400.0  # sockets refuse timeouts of centuries
 _RECORD_TYPES: Mapping[str, type] = {
     "pid": int,
     "version": str,
+    "protocol": int,
     "socket": str,
     "port": int,
     "listen": list,
@@ -57,7 +60,7 @@ HSM_METRICS = {
 class State(Enum):
     """The states of a daemon."""
 
-    RUNNING = "running"
+    RUNNING = "running"  # also if it is of another release, and so refuses this command
     NOT_ANSWERING = "not answering"
     STOPPED = "stopped"
 
@@ -68,12 +71,17 @@ class Status:
 
     home: Path
     state: State
-    problem: str | None = None  # why it does not answer, or which of its files cannot be read
+    problem: str | None = None  # why it does not answer or refuses, or which of its files cannot be read
     facts: Mapping[str, Any] = field(default_factory=dict)  # from its status file; empty if it is stopped
     info: Mapping[str, str] = field(default_factory=dict)  # its version, home and mode; empty without an answer
     seconds: float = 0.0  # from connecting to the answer
     counters: Snapshot | None = None  # None if it is stopped
     contents: Contents | None = None  # of the home; None if it cannot be read
+
+    @property
+    def is_other_release(self) -> bool:
+        """Whether it runs, and refuses this release. ``problem`` then has the remedy."""
+        return self.state is State.RUNNING and not self.info
 
     @property
     def hsm_metrics(self) -> dict[str, int]:
@@ -111,6 +119,10 @@ class _NoAnswer(Exception):
     """The daemon is unreachable, refuses the request, or violates the protocol."""
 
 
+class _OtherRelease(Exception):
+    """The daemon serves no client of this release."""
+
+
 def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     """Return the status of a home's daemon, which has ``timeout`` seconds to answer.
 
@@ -126,6 +138,10 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     try:
         info = _request_info(str(facts.get("socket") or home / SOCKET), timeout)
         state = State.RUNNING
+    except _OtherRelease:
+        info = {}
+        state = State.RUNNING
+        problem = mismatch_of_daemon(home, _release_in_record(facts)).message
     except _NoAnswer as error:
         if not is_served(home):  # it has just ended
             return Status(home, State.STOPPED, contents=_contents(home))
@@ -143,6 +159,12 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     return Status(home, state, problem, facts, info, seconds, counters, _contents(home))
 
 
+def _release_in_record(facts: Mapping[str, Any]) -> str | None:
+    if "version" not in facts:
+        return None
+    return RULES["release.name"] % (facts["version"], facts.get("protocol", 1))
+
+
 def _contents(home: Path) -> Contents | None:
     # The commands that use the home report such errors.
     with suppress(HsmError):
@@ -155,6 +177,7 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
 
     Raises:
         _NoAnswer: with the reason as a sentence.
+        _OtherRelease: if it refuses this release.
     """
     timeout = min(_MAX_TIMEOUT, timeout)  # in this order, NaN is ignored
     end = real_time.monotonic() + timeout
@@ -162,8 +185,10 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
     info = None
     try:
         with connect_locally(Path(path), timeout) as connection:
-            for request in ([1, HELLO, [VERSION], {"client": "hsmbridge status"}], [2, "info"]):
+            for request in ([1, HELLO, [PROTOCOL], {"client": "hsmbridge status"}], [2, "info"]):
                 number, code, info = exchange(connection, encode_frame(msgpack.packb(request)), end)
+                if code == OTHER_RELEASE and HELLO in request:
+                    raise _OtherRelease
                 if code or number != request[0]:
                     raise _NoAnswer(f"It refuses: {info}")
     except HsmError as error:
@@ -177,7 +202,7 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
     except OSError as error:
         raise _NoAnswer(f"It cannot be reached on {path}: {error.strerror or error}.") from None
 
-    if not isinstance(info, dict):
+    if not (isinstance(info, dict) and info):
         raise _NoAnswer(_NOT_A_DAEMON)
     return {str(name): str(value) for name, value in info.items()}
 

@@ -20,11 +20,15 @@ class Backlog:
 
     Each test takes the counts out of the home, so that nothing that a later test does can change them, and each process
     starts its search for habits anew. From then on, only :meth:`observations` has them all.
+
+    Attributes:
+        test: the place of findings that have none, and that no test takes.
     """
 
     def __init__(self, home: Path) -> None:
         self._home = home
         self.declarations = Declarations()
+        self.test = ""
         self._waiting = Counter[Observation]()
         self._taken = Counter[Observation]()
 
@@ -61,12 +65,7 @@ class Backlog:
 
     def observations(self) -> Counter[Observation]:
         """Return all so far, for the report of the run."""
-        # The test's name is in a file, because an older command would reject it in a request.
-        file = self._home / "test"
-        test = ""
-        if file.exists():
-            test = file.read_text("utf-8", "replace")
-        return self._taken + of_test(test, self.waiting())
+        return self._taken + of_test(self.test, self.waiting())
 
     def _empty_home(self) -> None:
         self._waiting.update(self.declarations.applied_to(collect(self._home, take=True)))

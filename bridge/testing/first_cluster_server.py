@@ -10,6 +10,7 @@ from typing import TextIO
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.core.records import Records
 from bridge.aws.first_state import FirstState
+from bridge.contract.release import GREETING
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE
@@ -77,9 +78,9 @@ class FirstClusterServer:
         )
 
     def serve(self) -> None:
-        """Greet the client with the cluster's identifier, and answer until the input ends. The cluster stays."""
+        """Greet the client with the cluster and the release, and answer until the input ends. The cluster stays."""
         with closing(self._checkpoints):
-            self._protocol.send({"cluster": self._cluster})
+            self._protocol.send({"cluster": self._cluster, **GREETING})
             self._protocol.serve_until()
 
     def _handle(self, line: str) -> Answer:

@@ -75,6 +75,8 @@ class HsmRequests:
                 self._backlog.declare(self._backlog.declarations._replace(accepted=parse_reasons(reasons)))
             case ["expect", *reasons]:
                 self._backlog.declare(self._backlog.declarations._replace(expected=parse_reasons(reasons)))
+            case ["test", name]:
+                self._backlog.test = name
             case ["operations", label]:
                 return self._operations.with_label(label)
             case ["save"]:

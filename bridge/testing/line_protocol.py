@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable, Iterator
 from typing import TextIO
 
+from bridge.contract.release import GREETING
 from bridge.engine import HsmError
 from bridge.system import real_time
 from bridge.system.processes import Parent
@@ -38,7 +39,7 @@ class LineProtocol:
 
             try:
                 with translate_full_disk():
-                    answer = self._handle(line)
+                    answer = GREETING if line == "hello" else self._handle(line)
             except (HsmError, OSError, ValueError, AssertionError) as error:
                 answer = {"error": str(error)}
 

@@ -54,7 +54,6 @@ IN_EACH_GATE = (
     "tests/probe/test_verdicts.py",
     "tests/production/",
     "tests/released/",
-    "tests/server/test_released_words.py",
     "tests/tools/",
 )
 

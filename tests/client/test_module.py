@@ -4,12 +4,10 @@ import fcntl
 import os
 import re
 import resource
-import shlex
 import shutil
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime, timedelta
@@ -17,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.contract.release import PROTOCOL
 from bridge.pkcs11 import build
 from support.client_trees import PIN, Tree, running_cluster
 from support.mounting import mount_namespace
@@ -155,26 +154,17 @@ def test_a_socket_stays_open_until_the_relay_has_it(tree, programs, tmp_path):
     assert codes(tree, programs, "sign", LD_PRELOAD=str(stand_in)) == ["0x0"]
 
 
-def test_a_released_library_gets_no_receipt(tree):
+def test_a_description_has_a_receipt_and_the_release_and_then_ends(tree):
     control, theirs = socket.socketpair()
     library, passed = socket.socketpair()
     with control, theirs, library, passed:
         subprocess.run([tree.root / "libexec/relay", "pkcs11"], env=tree.environment(), stdin=theirs, check=True)
         library.sendall(b"describe\n")
-        socket.send_fds(control, [b"+"], [passed.fileno()])
+        socket.send_fds(control, [b"?"], [passed.fileno()])
 
         # It ends although this process has the relay's end too, as a forked child may.
         with library.makefile("rb") as description:
-            assert description.read().startswith(b"log\t")
-
-
-def test_the_library_works_with_a_released_relay(tree, programs):
-    """That sends no receipts. A copy of the library meets it in an older tree."""
-    script = tree.root / "libexec/relay"
-    released = "import sys, bridge.client.relay as r; r._RECEIPT = None; r.main(*sys.argv[1:])"
-    script.write_text(f'#!/bin/sh\nexec {shlex.join([sys.executable, "-c", released, str(tree.root)])} "$@"\n')
-
-    assert codes(tree, programs, "sign") == ["0x0"]
+            assert description.read().startswith(f"?release\t{PROTOCOL}\t".encode())
 
 
 def test_a_running_program_never_moves_to_another_cluster(tree, strict, programs):

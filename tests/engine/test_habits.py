@@ -8,14 +8,14 @@ from contextlib import ExitStack, closing
 import pytest
 
 from bridge.cluster import Cluster
-from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
+from bridge.engine import Attribute, MechanismType, SessionRules
 from bridge.engine.findings.habits import FEW, Repeats
 from bridge.engine.findings.observations import NO_COUNTS, Observation, PendingCounts
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
 from bridge.production.judge import CACHED_KEYS, REPEATS, SESSION_KEYS, judge
 from bridge.store.home.stored_counts import clear_uses, read_uses
-from support.engine.samples import ZERO_PAD, new_aes, refused
+from support.engine.samples import ZERO_PAD, new_aes
 from support.users import log_in
 
 PATH = 7
@@ -258,18 +258,13 @@ def test_token_keys_are_no_pile(cluster):
     assert PILE not in habits(cluster)
 
 
-def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
+def test_a_note_that_was_cleared_is_not_withdrawn_again(cluster):
     session = client(cluster)
-    session.record_finding("gcm-iv-not-read", "", "here")
+    session.record_finding("kept-login")
     clear_uses(cluster.home)
-    session.withdraw_addition("gcm-iv-not-read", "", "here")
-    session.record_finding("gcm-iv-not-read", "", "here")
-    assert habits(cluster) == {"gcm-iv-not-read"}
-
-
-def test_a_client_cannot_withdraw_a_refusal(cluster):
-    with refused(ReturnCode.ARGUMENTS_BAD, "cannot be withdrawn"):
-        client(cluster).withdraw_addition("ml-dsa-import", "", "")
+    session.withdraw_kept_login()
+    session.record_finding("kept-login")
+    assert habits(cluster) == {"kept-login"}
 
 
 @pytest.mark.soak

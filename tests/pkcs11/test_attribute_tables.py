@@ -199,7 +199,7 @@ def answer(make: Callable[[Template], int], template: Template) -> str:
 
 
 def findings(module: Module) -> set[tuple[str, str]]:
-    rows = {"unsupported-attribute", "doubtful-attribute", "missing-attribute", "secret-usage", "refused-request"}
+    rows = {"unsupported-attribute", "doubtful-attribute", "missing-attribute", "secret-usage"}
     return {use[:2] for use in read_uses(module.daemon.home) if use.name in rows}
 
 

@@ -12,6 +12,7 @@ import msgpack
 import pytest
 
 from bridge.contract.protocol_frames import encode_frame
+from bridge.contract.release import PROTOCOL
 from bridge.engine import HsmError, ReturnCode
 from bridge.server import accept_loop
 from bridge.server.daemon import Service
@@ -25,7 +26,7 @@ from bridge.system import users
 from platforms.daemons import LONG_NAME, assert_serves, connect_to_port, log_in, new_home, read_to_end
 from platforms.programs import PATIENCE, hsmbridge, run
 
-HELLO = encode_frame(msgpack.packb([1, "hello", [1], {"client": "a client that knows no secret"}]))
+HELLO = encode_frame(msgpack.packb([1, "hello", [PROTOCOL], {"client": "a client that knows no secret"}]))
 PATIENT = Service(timeouts=Timeouts(3600, 3600))
 
 

@@ -17,6 +17,7 @@ import pytest
 from bridge.cluster import Cluster, faults
 from bridge.cluster.fault_settings import order
 from bridge.contract.protocol_frames import encode_frame
+from bridge.contract.release import PROTOCOL
 from bridge.engine import HsmError, ReturnCode
 from bridge.server import accept_loop, control
 from bridge.server.accept_loop import Server
@@ -111,7 +112,7 @@ def test_closing_does_not_wait_for_peers_that_stall(home):
     (home / "identity").mkdir()
     with serving(home, listen=[Address("127.0.0.1", 0)], on_demand=True) as daemon, ExitStack() as stack:
         deaf = stack.enter_context(connect_locally(home / "engine.sock", PATIENCE))
-        send(deaf, "hello", [1], {})
+        send(deaf, "hello", [PROTOCOL], {})
         send(deaf, "login", "alice", PASSWORD)
         for _ in range(100):
             send(deaf, "random", 1_000_000)

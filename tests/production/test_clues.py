@@ -73,13 +73,6 @@ def test_ever_new_messages_leave_the_room_to_findings(home, session):
     assert [each["places"] for each in report["may-be-refused"]] == [["App.run(App.java:2)"]]
 
 
-def test_earlier_releases_find_no_clue_in_their_files(home, session):
-    session.record_clue(ClueKind.NO_BYTES, "", "App.run(App.java:1)")
-
-    assert [each["kind"] for each in report_of(collect(home))["clues"]] == ["no-bytes"]
-    assert not any(b"App.run" in file.read_bytes() for file in (home / "uses").glob("[0-9]*"))
-
-
 def test_a_remote_client_without_a_login_records_only_its_pin_and_begins_no_run(home):
     with closing(Cluster(home)) as cluster:
         for number in range(3):

@@ -214,11 +214,6 @@ def test_software_key_of_an_operation_is_named_unless_it_is_public(home, log_in)
     assert rows(home) == {"software-key-in-init"}
 
 
-def test_older_jar_gets_its_key_factory_for_ml_dsa(home, log_in):
-    log_in(as_aws=ON).record_finding("ml-dsa-import", "ML-DSA")
-    assert "ml-dsa-import" not in rows(home)
-
-
 def test_private_ml_dsa_key_in_clear_is_named(home, log_in):
     log_in("admin").configure(clear_extraction=True)
     session = log_in()
@@ -393,8 +388,7 @@ def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
         .partition("review your program for them:")[2]
         .partition(".")[0]
     )
-    of_earlier_releases = {"refused-request", "session-key-reference"}
-    elsewhere = {*of_earlier_releases, *_BY_CODE.values()}
+    elsewhere = set(_BY_CODE.values())
     assert [name for name in FINDINGS if f'"{name}"' not in source and name not in elsewhere] == re.findall(
         r"`(.+?)`", left
     )

@@ -76,11 +76,15 @@ def test_the_judgement_of_a_twin_outlasts_its_file(tmp_path):
     assert report(home) == before
 
 
-def test_a_run_of_an_older_engine_cannot_be_judged(home):
+@pytest.mark.parametrize("name", ["older-client", "older-daemon", "refused-request", "session-key-reference"])
+def test_the_count_of_a_retired_finding_is_neither_a_finding_nor_an_operation(home, name):
     generate_and_sign(home)
+    before = report(home)
+
     with closing(StoredCounts(home)) as uses:
-        uses.counter(Observation("login"))[0] += 1
-    assert [each["row"] for each in report(home)["not-recorded"]] == ["older-daemon"]
+        uses.add(Observation(name, "a detail"))
+
+    assert report(home) == before
 
 
 def test_rows_of_an_older_release_are_no_operations_and_demand_no_mode(home):

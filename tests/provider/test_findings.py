@@ -8,8 +8,6 @@ from typing import Any
 import pytest
 
 from bridge.cli.configuration.editor import ConfigEditor
-from bridge.cluster.session import ClusterSession
-from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.stored_counts import read_uses
@@ -282,14 +280,3 @@ def test_host_rereads_its_variable_and_the_configuration_file(jvm, providers, mo
 def test_mistyped_strictness_is_refused(jvm):
     with refused(f"{EXCEPTIONS}.ProviderInitializationException", "true, limits or false"):
         provider_in_mode(None, "ture")
-
-
-@pytest.mark.in_process("the engine is patched to answer like an older daemon")
-def test_older_daemon_records_nothing(jvm, monkeypatch):
-    def unknown(*_: object) -> None:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'useAddition'.")
-
-    monkeypatch.setattr(ClusterSession, "record_finding", unknown)
-    with recording(jvm.home) as uses:
-        assert signature(P1363, provider_in_mode(None, "false")).getAlgorithm() == P1363
-    assert uses == []

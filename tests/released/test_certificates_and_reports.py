@@ -24,6 +24,7 @@ from cryptography.hazmat.primitives.serialization import pkcs12
 
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.properties.reading import read_properties
 from support.archives import unpack
 from support.aws.container import Container
 from support.cli.command import answer, run
@@ -101,6 +102,13 @@ def test_the_report_file_has_its_findings_and_clues(project, facts):
 
     assert len(facts["report_file"]["clues"]) == 2
     assert recorded(report) == recorded(facts["report_file"])
+
+
+def test_the_retired_findings_in_the_properties_are_skipped(project):
+    file = read_properties(project / "hsmbridge.properties")
+
+    assert file.accepted == {"ecdsa-p1363": "Only the demo uses it"}
+    assert file.expected == {}
 
 
 @pytest.mark.programs

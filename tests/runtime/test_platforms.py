@@ -24,7 +24,7 @@ def distribution(folder: Path, name: str, *requirements: str) -> Distribution:
 
 
 def test_java_has_the_version_of_the_package():
-    assert f'VERSION = "{__version__}";' in (JAVA_SOURCES / "PackedRuntime.java").read_text()
+    assert f'VERSION = "{__version__}";' in (JAVA_SOURCES / "../engine/Release.java").read_text()
 
 
 def test_the_manual_has_the_version_of_the_package():

@@ -108,14 +108,12 @@ def test_the_users_command_comes_first_and_nothing_is_unpacked(machine):
     assert not machine.runtimes.exists()
 
 
-def test_a_runtime_that_does_not_fit_is_refused_unless_a_command_is_installed(machine):
-    command = machine.command(machine.jar("0.1"))
-    assert machine.run(command).startswith("the runtime on the class path has the version 0.1")
+def test_a_runtime_of_another_version_is_refused_also_if_a_command_is_installed(machine):
+    write_command(machine.folder / "path/hsmbridge")
 
-    installed = write_command(machine.folder / "path/hsmbridge")
-    printed = machine.run(command)
-    assert f"WARNING: Using {installed}, because the runtime on the class path has the version 0.1" in printed
-    assert printed.endswith(f"\n{installed}")
+    printed = machine.run(machine.command(machine.jar("0.1")))
+
+    assert printed.startswith("the runtime on the class path has the version 0.1")
 
 
 def test_the_runtime_of_another_platform_is_refused(machine):

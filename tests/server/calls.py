@@ -23,7 +23,7 @@ SIGNATURES = _by_method(
         "template": "importKey importForUse find",
         "string bytes": "login",
         "string optional": "generateToken tokenInfo",
-        "string string string": "recordClue recordFailure useAddition",
+        "string string string": "recordClue recordFailure recordFinding",
         "string string string approval": "recordRefusal",
         "string integer integer string": "noteRequest",
         "integer template": "generateKey checkGeneration setAttributes",
@@ -40,7 +40,6 @@ MANAGEMENT = _by_method(
     {
         "": "mfaToken users quorumValues tokens timeouts hsmInfo hsms partialAnchors partialUsers unequalUsers "
         "settings trustAnchors mtlsEnforcement lineage certificates tokenSerial",
-        "string string string": "recordClue recordFailure withdrawAddition",
         "array": "importKeys partialKeys",
         "boolean": "deleteTokens",
         "bytes": "activate insertMasked",
@@ -98,8 +97,7 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
     peer.call("generateToken", "registration", None)
     wrapped = peer.call("wrap", aes, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, None, aes)
     return {name: () for name, types in SIGNATURES.items() if not types} | {
-        "useAddition": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", "Test.main(Test.java:1)"),
-        "withdrawAddition": ("gcm-iv-not-read", "", "Test.main(Test.java:1)"),
+        "recordFinding": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", "Test.main(Test.java:1)"),
         "recordClue": ("message", "C_Sign: The key is gone.", ""),
         "recordFailure": ("C_Sign", "CKR_DATA_INVALID", ""),
         "recordRefusal": ("key-usage", "", "", {"operation": "sign", "key": 1, "data": 0}),

@@ -10,6 +10,7 @@ from contextlib import ExitStack, closing, suppress
 
 import pytest
 
+from bridge.contract.release import PROTOCOL
 from bridge.engine import ReturnCode
 from bridge.store.disk.sqlite import DATABASE
 from server.calls import PAIR, M
@@ -100,7 +101,7 @@ def test_a_burst_of_connections_is_served(shared, slow_key):
         busy.socket.sendall(frame(1, "sign", slow_key, M.RSA_PKCS, None, bytes(32)) * 100)
         peers = [stack.enter_context(Peer.unix(shared.socket)) for _ in range(300)]
         for peer in peers:
-            assert peer.hello()["protocol"] == 1
+            assert peer.hello()["session"]
 
 
 def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon):
@@ -117,7 +118,7 @@ def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon):
 
 def test_half_open_connections_time_out(pristine_home):
     """Also if the peer sends, or reads, a few bytes now and then."""
-    hello = frame(1, "hello", [1], {})
+    hello = frame(1, "hello", [PROTOCOL], {})
     with running(pristine_home, "--timeout", "9") as daemon, ExitStack() as stack:
         idle, slow_reader = (stack.enter_context(daemon.alice()) for _ in range(2))
         slow_reader.send("random", 1_000_000)

@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+from bridge.contract.release import PROTOCOL
 from support.cli.command import process
 from support.needs import needs
 from support.server.daemon import open_files, short_home
@@ -32,7 +33,7 @@ NOBODY = pwd.getpwnam("nobody")
 
 def hello_as_nobody(socket: Path, **options: object) -> subprocess.CompletedProcess[bytes]:
     """Send hello as the user nobody; the answer is on standard output."""
-    command = [sys.executable, "-I", "-c", BECOME_NOBODY, socket, frame(1, "hello", [1], options).hex()]
+    command = [sys.executable, "-I", "-c", BECOME_NOBODY, socket, frame(1, "hello", [PROTOCOL], options).hex()]
     return subprocess.run(command, capture_output=True, timeout=PATIENCE)
 
 

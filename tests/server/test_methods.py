@@ -6,6 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from bridge import __version__
+from bridge.contract.release import PROTOCOL
 from bridge.contract.request_dispatch import METHODS
 from bridge.engine import ReturnCode
 from server.calls import AES, ALL, SIGNATURES, M, all_calls, management_calls
@@ -23,7 +24,7 @@ FREE = {"info", "login", "close", "loginAs", "mfaToken"}  # needed to log in
 PUBLIC = {"users", "quorumValues", "timeouts", "hsmInfo", "settings", "trustAnchors", "mtlsEnforcement", "activate"}
 PUBLIC |= {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers", "strictness"}
 PUBLIC |= {"tokenSerial", "recordClue"}
-PUBLIC |= {"useAddition", "withdrawAddition", "noteRequest", "recordRefusal", "recordFailure", "partialAnchors"}
+PUBLIC |= {"recordFinding", "noteRequest", "recordRefusal", "recordFailure", "partialAnchors"}
 BY_ADMIN = {"createUser", "deleteUser", "setQuorumValue", "setTimeouts", "configure", "registerTrustAnchor"}
 BY_ADMIN |= {"deregisterTrustAnchor", "setMtlsEnforcement", "extractMaskedUser", "insertMaskedUser"}
 # These succeed only after other calls.
@@ -55,7 +56,8 @@ def test_docs_java_daemon_and_tests_list_the_same_methods():
 
 def test_info_returns_version_home_and_mode(shared):
     with shared.peer() as peer:
-        assert peer.call("info") == {"VERSION": __version__, "HOME": str(shared.home), "MODE": "non-fips"}
+        info = peer.call("info")
+    assert info == {"VERSION": __version__, "PROTOCOL": PROTOCOL, "HOME": str(shared.home), "MODE": "non-fips"}
 
 
 def test_only_public_methods_work_without_login(shared, valid):
@@ -64,7 +66,7 @@ def test_only_public_methods_work_without_login(shared, valid):
             with refused(ReturnCode.USER_NOT_LOGGED_IN):
                 peer.call(method, *valid[1][method])
         for method in PUBLIC - {"activate"}:
-            arguments = {**valid[1], "partialKeys": ([1],), "useAddition": ("hkdf", "", "")}[method]
+            arguments = {**valid[1], "partialKeys": ([1],), "recordFinding": ("hkdf", "", "")}[method]
             assert peer.call(method, *arguments) == valid[0].call(method, *arguments)
 
 

@@ -162,7 +162,7 @@ def test_a_users_daemon_replaces_one_started_on_demand(pristine_home):
         with daemon.alice():
             ran = process(home, {}, "serve", "--listen", "0")
             assert ran.returncode == 0
-            assert ran.stderr == ""
+            assert "Replacing the daemon that a program has started" in ran.stderr
         facts = daemon.facts()
         assert facts["pid"] != first
         assert len(facts["workers"]) == len(facts["listen"]) == 1

@@ -9,6 +9,8 @@ from contextlib import ExitStack, suppress
 import msgpack
 import pytest
 
+from bridge import __version__
+from bridge.contract.release import PROTOCOL
 from bridge.engine import HsmError, ReturnCode
 from server.calls import AES, IV, PAIR, M
 from support.engine.samples import refused
@@ -33,19 +35,18 @@ def final_message(peer: Peer) -> str:
     return caught.value.message
 
 
-@pytest.mark.parametrize("versions", [[1], [2, 1], [1, 7, 4_000_000_000], list(range(200))])
-def test_hello_returns_a_token_the_common_version_and_limits(shared, versions):
+def test_hello_returns_a_token_and_limits(shared):
     with Peer.unix(shared.socket) as peer:
-        answer = peer.call("hello", versions, {"client": "tests", "unknown option": [1, {"a": "b"}]})
+        answer = peer.call("hello", [PROTOCOL], {"client": "tests", "unknown option": [1, {"a": "b"}]})
     assert len(answer.pop("session").hex()) == 64
-    assert answer == {"protocol": 1, "max_frame": MIB, "max_data": MAX_DATA}
+    assert answer == {"max_frame": MIB, "max_data": MAX_DATA}
 
 
-@pytest.mark.parametrize("versions", [[], [0], [2], [2, 3, 4], ["1"]])
-def test_hello_without_a_common_version_is_refused(shared, versions):
+@pytest.mark.parametrize("numbers", [[], [PROTOCOL - 1], [PROTOCOL + 1], [1, PROTOCOL], [str(PROTOCOL)]])
+def test_hello_with_another_number_is_refused_with_the_daemons_release(shared, numbers):
     with Peer.unix(shared.socket) as peer:
-        with refused(ReturnCode.FUNCTION_FAILED, "1"):
-            peer.call("hello", versions, {})
+        with refused(ReturnCode.FUNCTION_FAILED, f"hsmbridge {__version__} (protocol {PROTOCOL}): "):
+            peer.call("hello", numbers, {})
         assert peer.is_ended()
 
 
@@ -56,8 +57,9 @@ WRONG_OPTIONS = [
     {"min_hsms": "2"},
     {"min_hsms": True},
 ]
-WRONG_HELLOS = [(), ([1],), ([1], {}, {}), (1, {}), ({}, {}), ([1], []), ([1], None)]
-WRONG_HELLOS += [([1], options) for options in WRONG_OPTIONS]
+OWN = [PROTOCOL]
+WRONG_HELLOS = [(), (OWN,), (OWN, {}, {}), (PROTOCOL, {}), ({}, {}), (OWN, []), (OWN, None)]
+WRONG_HELLOS += [(OWN, options) for options in WRONG_OPTIONS]
 
 
 @pytest.mark.parametrize("arguments", WRONG_HELLOS, ids=repr)
@@ -71,8 +73,8 @@ def test_a_wrong_hello_is_refused(shared, arguments):
 def test_hello_may_be_repeated_after_an_unknown_session(shared):
     with Peer.unix(shared.socket) as peer:
         with refused(ReturnCode.SESSION_HANDLE_INVALID):
-            peer.call("hello", [1], {"session": bytes(31)})
-        assert peer.call("hello", [1], {})["protocol"] == 1
+            peer.call("hello", [PROTOCOL], {"session": bytes(31)})
+        assert peer.call("hello", [PROTOCOL], {})["session"]
 
 
 @pytest.mark.parametrize("method", ["info", "login", "random", "close", "nothing"])

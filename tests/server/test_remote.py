@@ -118,8 +118,6 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "record_failure": lambda s: s.record_failure("C_Sign", "CKR_DATA_INVALID", ""),
     "record_clue": lambda s: s.record_clue(ClueKind.MESSAGE, "The key is gone.", ""),
     "record_refusal": lambda s: s.record_refusal("no-such-row", "", "", None),
-    "use_addition": lambda s: s.use_addition("no-such-row"),
-    "withdraw_addition": lambda s: s.withdraw_addition("hkdf", "", ""),
     "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, ""),
     "timeouts": lambda s: s.timeouts(),
     "tokens": lambda s: s.tokens(),

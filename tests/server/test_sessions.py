@@ -6,6 +6,7 @@ from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
 
+from bridge.contract.release import PROTOCOL
 from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M
 from support.engine.approvers import key_of, pem, signed
@@ -24,7 +25,7 @@ def join(daemon: Daemon, first: Peer, count: int = 1) -> Iterator[list[Peer]]:
 
 def has_ended(daemon: Daemon, token: bytes) -> bool:
     with Peer.unix(daemon.socket) as peer:
-        peer.send("hello", [1], {"session": token})
+        peer.send("hello", [PROTOCOL], {"session": token})
         return peer.receive()[1] == ReturnCode.SESSION_HANDLE_INVALID
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.contract.release import PROTOCOL
 from bridge.engine import ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.server.client import connect
@@ -52,9 +53,9 @@ def test_a_certificate_admits_a_client_but_is_not_a_login(door, known):
 def test_openssl_connects_with_a_clients_files(door, known):
     command = ["openssl", "s_client", "-connect", "{}:{}".format(*door.address), "-CAfile", known / "ca.crt", "-quiet"]
     command += ["-verify_return_error", "-verify_ip", "127.0.0.1"]
-    request = frame(1, "hello", [2], {})
+    request = frame(1, "hello", [0], {})
     own = ["-cert", known / "client.crt", "-key", known / "client.key"]
-    assert b"speaks version 1" in subprocess.run([*command, *own], input=request, capture_output=True).stdout
+    assert b"of another release" in subprocess.run([*command, *own], input=request, capture_output=True).stdout
     assert b"certificate required" in subprocess.run(command, input=request, capture_output=True).stderr
 
 
@@ -165,7 +166,7 @@ def half_open_handshakes(door: Door, certificates: Path) -> Iterator[list[Peer]]
                 case 2:
                     # The handshake is complete, but hello is not.
                     connection = stack.enter_context(client.wrap_socket(connection, server_hostname="127.0.0.1"))
-                    connection.sendall(frame(1, "hello", [1], {})[:-1])
+                    connection.sendall(frame(1, "hello", [PROTOCOL], {})[:-1])
             peers.append(Peer(connection))
         yield peers
 
@@ -201,7 +202,7 @@ def test_garbage_instead_of_tls_does_no_harm(door, known):
                 while peer.socket.recv(1000):
                     pass
     with Peer(socket.create_connection(door.address, PATIENCE)) as plain:
-        plain.send("hello", [1], {})
+        plain.send("hello", [PROTOCOL], {})
         assert plain.is_ended()
     assert door.daemon.server() == server
     door.connect(context_in(known)).close()

@@ -1,6 +1,5 @@
-"""HsmBridgeContainer with a real engine: beside TemporaryHsm, and with the jars and the image of the last release."""
+"""HsmBridgeContainer with a real engine: beside TemporaryHsm, and with the image of another release."""
 
-import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -18,13 +17,12 @@ from support.paths import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, *FOR_BRIDGES, "mvn")]
 
-RELEASE = "c1049834"  # the commit of version 0.4.0
-KEY_IN_REPORT = re.compile(r"\b1 +generate.* RSA")
+RELEASE = "93acc7b1"  # the commit of version 0.8.0
 
 
 @pytest.fixture(scope="module")
 def older_image(image: str, tmp_path_factory: pytest.TempPathFactory) -> str:
-    """The image of the last release, on the base of the current one. It is kept between runs."""
+    """The image of an earlier release, on the base of the current one. It is kept between runs."""
     name = f"localhost/{NAME}-{RELEASE}"
     if has_image(name):
         return name
@@ -66,15 +64,7 @@ def test_the_jvm_ends_while_the_container_runs(host, image, tmp_path):
     assert run_program(host, class_path(image, tmp_path), "ResetOnly", image, NAME) == "done\n"
 
 
-def test_an_older_image_is_named(host, image, older_image, tmp_path):
-    printed = run_program(host, class_path(image, tmp_path), "ResetOnly", older_image, NAME)
+def test_the_image_of_another_release_does_not_start(host, image, older_image, tmp_path):
+    printed = run_program(host, class_path(image, tmp_path), "StartOnly", older_image)
 
-    assert "need an image of hsmbridge 0.5.0 or newer" in printed
-
-
-def test_the_released_api_works_with_an_older_image(host, image, older_image, tmp_path):
-    assert KEY_IN_REPORT.search(run_program(host, class_path(image, tmp_path), "ReleasedApi", older_image))
-
-
-def test_older_jars_work_with_this_image(host, image, older_image, tmp_path):
-    assert KEY_IN_REPORT.search(run_program(host, class_path(older_image, tmp_path), "ReleasedApi", image))
+    assert "but the image is hsmbridge 0.8.0 or earlier (protocol 1)" in printed

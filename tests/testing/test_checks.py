@@ -87,10 +87,10 @@ def test_a_test_that_uses_no_key_passes(checks):
 
 @pytest.mark.parametrize(
     ("fail_on", "expected"),
-    [("may-fail", [REFUSED, DOUBT, "rate", SEARCHES, "older-client"]), ("fails", [REFUSED]), ("never", [])],
+    [("may-fail", [REFUSED, DOUBT, "rate", SEARCHES, "lost-observations"]), ("fails", [REFUSED]), ("never", [])],
 )
 def test_the_level_selects_the_findings(checks, session, fail_on, expected):
-    for name in ("older-client", SEARCHES, "rate", DOUBT, REFUSED, "clear-keys", "cloudhsm-first"):
+    for name in ("lost-observations", SEARCHES, "rate", DOUBT, REFUSED, "clear-keys", "cloudhsm-first"):
         session.record_finding(name)
     assert failing(checks, FailOn(fail_on)) == expected
 
@@ -131,20 +131,6 @@ def test_uses_that_no_check_has_named_get_the_name_in_the_file(checks, session, 
     (home / "test").write_text("SigningTest")
     session.record_finding(REFUSED)
     assert (REFUSED, "", "SigningTest", 1) in checks.rows()
-    assert failing(checks) == [REFUSED]
-
-
-def test_a_withdrawn_use_fails_no_test(checks, session):
-    session.record_finding(REFUSED, "", PLACE)
-    session.withdraw_addition(REFUSED, "", PLACE)
-    assert failing(checks) == []
-
-
-def test_a_late_withdrawal_does_not_hide_the_use_of_another_test(checks, session):
-    session.record_finding(REFUSED, "", PLACE)
-    failing(checks)
-    session.withdraw_addition(REFUSED, "", PLACE)
-    session.record_finding(REFUSED, "", PLACE)
     assert failing(checks) == [REFUSED]
 
 

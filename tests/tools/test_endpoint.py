@@ -9,11 +9,10 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role
+from bridge.engine import Attribute, HsmError, ObjectClass, Role
 from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.client import connect
-from bridge.server.link import Link
 from support import forking
 from support.cli import command
 from support.jvm.tools import STORE, STOREPASS, Tools, tools_in
@@ -81,14 +80,6 @@ def test_daemon_applies_the_rule_of_unique_labels(door):
         session.set_attributes(session.generate_key(*aes), {Attribute.TOKEN: True})
         with pytest.raises(HsmError, match="once"):
             session.set_attributes(session.generate_key(*aes), {Attribute.TOKEN: True})
-
-
-def test_daemon_that_ignores_the_rules_is_refused(door, monkeypatch):
-    call = Link.call
-    monkeypatch.setattr(Link, "call", lambda link, method, versions, _options: call(link, method, versions, {}))
-    with pytest.raises(HsmError, match=r"older release.*\(imports\): update it") as refusal:
-        connect(f"unix:{door.daemon.socket}", rules={"imports": False})
-    assert refusal.value.code is ReturnCode.FUNCTION_NOT_SUPPORTED
 
 
 def test_program_survives_a_restart_of_the_daemon(laptop, pristine_home, classes):

@@ -13,8 +13,6 @@ from bridge.production.blind_spots import FailedCall
 from bridge.production.clues import Clue
 from bridge.production.collection import collect
 from bridge.production.report import Report, report_of
-from bridge.server.home_lock import record_older_daemons
-from bridge.store.disk.errors import translate_errors
 
 _MAX_RATE_DIGITS = 9
 
@@ -22,9 +20,6 @@ _MAX_RATE_DIGITS = 9
 def _show(visit: Visit) -> Mapping[str, Any]:
     scope = scope_of(visit)
     rate = _rate(visit)
-    with translate_errors(scope.home):
-        record_older_daemons(scope.folders)
-
     report = report_of(collect(scope.home, only=scope.folders), rate)
     return {
         "cluster": scope.cluster,

@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 from bridge.aws.console.page import Done, Visit
 from bridge.aws.core.errors import AwsError
 from bridge.production.collection import folders_of
-from bridge.server.home_lock import record_older_daemons
 from bridge.store.disk.errors import translate_errors
 from bridge.store.home.stored_counts import clear_uses
 
@@ -73,7 +72,6 @@ def clear(visit: Visit) -> Done:
     visit.require_action(_TO_CLEAR, visit.path_params.get("cluster"))
 
     with translate_errors(scope.home):
-        record_older_daemons(scope.folders)  # or one that has ended would appear in the new report
         for folder in scope.folders:
             clear_uses(folder)
     return Done("You cleared the report. It covers what programs do from now on.")

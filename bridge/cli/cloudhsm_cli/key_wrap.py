@@ -10,13 +10,12 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, attributes_option, filter_option
 from bridge.cli.cloudhsm_cli.key_generate import options_template, sharing_options
 from bridge.cli.formats.json import new_key_json, reference
-from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
+from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, random_option_bytes, write
 from bridge.cli.terminal.options import bytes_options, choice_option, file_option, options
-from bridge.contract.released_daemons import lacks_arguments
-from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
+from bridge.engine import Attribute, KeyType, ObjectClass, Role
 from bridge.engine.model.quorum import KeyQuorum
 
 _KINDS = {
@@ -88,15 +87,7 @@ def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, o
             note_finding(session, "other-notations", own_notation)
 
         arguments = filter.one(session), wrapping.mechanism, wrapped, template, parameter, values["approval"]
-        try:
-            handle = session.unwrap(*arguments, users, quorum)
-        except HsmError as error:
-            if any(quorum) or not lacks_arguments(error):
-                raise
-            # An older daemon needs two steps.
-            handle = session.unwrap(*arguments)
-            share_with(session, handle, users)
-
+        handle = session.unwrap(*arguments, users, quorum)
         return {"key": new_key_json(session, handle)}
 
 

@@ -28,7 +28,6 @@ from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
 from bridge.production.report_text import VERBOSE, lines
 from bridge.quoting import for_shell, printable
-from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
@@ -271,7 +270,6 @@ def _home_observations(*, clear: bool, check: bool) -> Counter[Observation]:
 
     run = named_run()
     with translate_errors(home):
-        record_older_daemons(folders_of(home))
         leaves_out_runs = any(has_other_runs(folder, run) for folder in folders_of(home))
 
     if leaves_out_runs and (check or not clear):

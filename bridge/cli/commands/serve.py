@@ -90,7 +90,8 @@ def serve(
     It listens on the socket engine.sock in the home, which only its owner may open, or else on a local port that the
     private file engine.port guards. With --listen it also serves TLS, for which `hsmbridge certs` makes the
     certificates. It returns when the daemon serves; the daemon's log is serve.log in the same folder. Clients must log
-    in as a crypto user. It replaces a daemon that a Java program has started for itself; such programs reconnect.
+    in as a crypto user. It replaces a daemon of the same release that a program has started for itself; such programs
+    reconnect.
 
     Example:
       hsmbridge serve
@@ -136,8 +137,31 @@ def serve(
         except home_lock.AlreadyServed:
             if on_demand and control.wait_until_answering(home):
                 return
-            if not on_demand and not control.stop_if_on_demand(home):
+            if not on_demand and not _make_room(home):
                 raise
+
+
+def _make_room(home: Path) -> bool:
+    """Stop a daemon that a program has started; return whether another one can be started now.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` for one of another release, whose programs could not reconnect.
+    """
+    from bridge.contract.release import OTHER_RELEASE
+    from bridge.server import control
+    from bridge.server.status import read_status
+
+    if not control.wait_until_answering(home):
+        return True
+
+    running = read_status(home)
+    if running.is_other_release:
+        raise HsmError(OTHER_RELEASE, str(running.problem))
+
+    has_room = control.stop_if_on_demand(home)
+    if has_room:
+        click.echo("hsmbridge: Replacing the daemon that a program has started. Its session keys are gone.", err=True)
+    return has_room
 
 
 def _interfaces() -> dict[str, Interface]:

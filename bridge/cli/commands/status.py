@@ -23,11 +23,10 @@ from bridge.cluster.cluster_lookup import clusters_from_environment
 from bridge.engine import HsmError
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
-from bridge.production.collection import collect, folders_of
+from bridge.production.collection import collect
 from bridge.production.report import report_of
 from bridge.production.report_words import headline
 from bridge.quoting import printable
-from bridge.server.home_lock import record_older_daemons
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
@@ -102,21 +101,16 @@ class _Note(NamedTuple):
 
 
 def _production_notes(home: Path) -> Iterator[_Note]:
-    """Yield the strictness, older clients and verdict of a home, if any."""
+    """Yield the strictness and the verdict of a home, if any."""
     with suppress(HsmError):
         strictness = home_strictness(home)
         if strictness is not Strictness.OFF:
             sentence = f"The HSM is strict with all programs while {home / AS_AWS} exists."
             yield _Note("as-aws", strictness.value, sentence)
 
-        record_older_daemons(folders_of(home))
         uses = collect(home)
         if not uses:
             return
-
-        if older := sorted({use.detail for use in uses if use.name == "older-client"}):
-            names = ", ".join(older)
-            yield _Note("older-clients", names, f"Programs have used {names}, older than this hsmbridge {__version__}.")
 
         report = report_of(uses)
         sentence = f"{headline(report)} `hsmbridge report{options_for_hsm(home)}` has the details."
@@ -225,7 +219,7 @@ def _text_lines(daemon: Status) -> Iterator[str]:
 
     if daemon.info:
         yield _row("version", f"{daemon.info.get('VERSION')}, mode {daemon.info.get('MODE')}")
-    if facts.get("version", __version__) != __version__:
+    if facts.get("version", __version__) != __version__ and not daemon.is_other_release:
         stop = f"`hsmbridge serve --stop{options_for_hsm(daemon.home)}`"
         yield _row("", f"This command has version {__version__}: {stop} ends that daemon.")
 

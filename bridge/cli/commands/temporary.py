@@ -50,6 +50,7 @@ def temporary(aws: bool, **values: Any) -> None:
     users their passwords, with --user USER=PASSWORD for each. The end of the input acts as `report`, and removes all.
 
     Requests:
+      hello           the number of its "protocol", and its "release"
       NAME            remove the HSM
       NAME OPTIONS    inject faults, with the options of `hsmbridge fault`
       NAME drill KIND [SECONDS]
@@ -67,6 +68,7 @@ def temporary(aws: bool, **values: Any) -> None:
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,
                       the answer has "text", and lines of "names" and "places"
+      NAME test TEST  the place for findings that no check takes
       NAME report     the "text" of its report
       NAME endpoint   its "host", its "port", and the file of its "ca"
       NAME pkcs11     the path of a PKCS#11 "library" that reaches it

@@ -118,7 +118,7 @@ def recording_errors(session: Session) -> Iterator[None]:
 
 def note_message(session: Session, message: bytes) -> None:
     """Say which message the next signature is for, because the HSM may get only its digest."""
-    with suppress(HsmError):  # a daemon of an older release does not know this, and the signature shows other errors
+    with suppress(HsmError):  # the signature itself reports such an error
         session.note_request(Request.MESSAGE, fingerprint(message), 0, "")
 
 
@@ -150,10 +150,6 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
                 command_state().with_records.add(hsm)
             hsm.record_finding(name, detail)
     except HsmError as error:
-        is_refused = error.code is FINDINGS[name].code
-        if usage_error and is_refused:
+        if usage_error and error.code is FINDINGS[name].code:
             raise click.UsageError(f"{usage_error}. {error.message}") from None
-
-        # A daemon of an older release records nothing, but still runs the command.
-        if is_refused or isinstance(hsm, Path):
-            raise
+        raise

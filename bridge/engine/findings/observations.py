@@ -36,9 +36,6 @@ REPETITIONS = "repetitions"
 LOST = "lost-observations"
 """The finding for observations that had no room."""
 
-COMPLETE = "complete"
-"""The place of logins that are counted since version 0.4.0: the engine records all that a program does after them."""
-
 _MAX_PENDING = 64
 
 
@@ -55,8 +52,8 @@ class Outcome(StrEnum):
     STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
     USED = "used"  # The HSM has worked with a key that the program had looked up.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
-    # The program has logged in after all, or a use has been counted again with its place. A jar up to 0.5.0 means a
-    # fallback or a read IV.
+    # The program has logged in after all, or a use has been counted again with its place. In counts that 0.5.0
+    # has stored, it also stands for a fallback or a read IV.
     WITHDRAWN = "withdrawn"
 
     # The next three are about a call path that makes a request, such as a search. The detail names the path.

@@ -90,9 +90,7 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
         HsmError: ``ARGUMENTS_BAD`` if there is no such finding.
     """
     if name not in FINDINGS:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.", finding=NO_FINDING
-        )
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}.", finding=NO_FINDING)
     detail = "" if name in _WITH_LABELS else short_detail(detail)
     return Observation(name, detail, short_place(place), outcome)
 
@@ -131,7 +129,7 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str, plac
     rule = FINDINGS[name]
     remedy = remedy_at(rule, [place], [detail])
     evidence = Evidence.PROBED if observations.cluster_refuses(name) else rule.evidence
-    # `(name` in the message is part of the protocol: Java's RefusalTexts matches it, and so do released jars.
+    # `(name` in the message is part of the protocol: Java's RefusalTexts matches it.
     reference = f"({rule.name}, {evidence})"
     if evidence is Evidence.UNKNOWN:
         message = f"The strict mode refuses a program that {rule.use} {reference}. {remedy}."

@@ -13,8 +13,7 @@ class Marks(NamedTuple):
 
     Attributes:
         quick: it neither waits for the disk nor hashes a password, unless it gets its ``later`` arguments.
-        later: the number of last arguments that older clients do not know; a request has all of them or none.
-        latest: the number of those that were added later still; a request may leave out just these.
+        later: the number of last arguments that most calls do not need; a request has all of them or none.
         name: its name in requests, if that is not the method's own.
         everywhere: each HSM of a cluster runs it, as for changes of users and policies. Other operations run on one
             HSM, and new keys are copied to the rest.
@@ -22,18 +21,17 @@ class Marks(NamedTuple):
 
     quick: bool = False
     later: int = 0
-    latest: int = 0
     name: str = ""
     everywhere: bool = False
 
 
 def operation(
-    *, quick: bool = False, later: int = 0, latest: int = 0, name: str = "", everywhere: bool = False
+    *, quick: bool = False, later: int = 0, name: str = "", everywhere: bool = False
 ) -> Callable[[_Function], _Function]:
     """Mark a method of a session; public methods without marks are operations too."""
 
     def mark(function: _Function) -> _Function:
-        function.marks = Marks(quick, later, latest, name, everywhere)  # type: ignore[attr-defined] # may have any
+        function.marks = Marks(quick, later, name, everywhere)  # type: ignore[attr-defined] # may have any
         return function
 
     return mark

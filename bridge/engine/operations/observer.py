@@ -10,7 +10,6 @@ from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
 from bridge.engine.findings.ivs import UNREAD_IV
 from bridge.engine.findings.observations import (
-    COMPLETE,
     INPUT,
     NO_COUNTS,
     TESTED,
@@ -139,7 +138,7 @@ class Observer:
 
     def count_login(self) -> None:
         """Count a login, and the findings from before it."""
-        self.observations.add(Observation("login", "", COMPLETE))
+        self.observations.add(Observation("login"))
         for observation, times in self.session.before_login.drain():
             self.observations.add(observation, times)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.clues import CLUE, ClueKind, stored_message
 from bridge.engine.findings.fallbacks import Work
@@ -12,7 +11,6 @@ from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
 from bridge.engine.findings.keystore_entries import add_entry, settle_entry
 from bridge.engine.findings.observations import FAILED, Observation, ObservationCounts, Outcome
 from bridge.engine.findings.programs import Request
-from bridge.engine.findings.rules import pkcs11
 from bridge.engine.findings.strict_mode import observation_of, short_detail, short_place
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
@@ -34,8 +32,8 @@ _ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, str], None]] = {
     Request.SETTLED_ENTRY: settle_entry,
 }
 
-_WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "kept-login", "names-by-oid"}
-_WITHDRAWABLE |= {rule.name for rule in pkcs11.RULES}
+KEPT_LOGIN = "kept-login"
+"""The finding for a program that works only because ``hsmbridge java`` has logged it in."""
 
 
 class ProgramRequests(Part):
@@ -45,21 +43,14 @@ class ProgramRequests(Part):
     where in the user's program it happened. A refusal with its ``work`` can be handled, by doing that work.
     """
 
-    @operation(quick=True, later=1, name="useAddition")
+    @operation(quick=True, later=1)
     def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
         """Record that the program does something that may fail with AWS.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` if there is no such finding, and its own code if the strict mode refuses it.
         """
-        # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
-        is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
-        if not is_factory:
-            self._context.record_finding(name, detail, place, work)
-
-    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """Call :meth:`record_finding`; released programs know it by this name."""
-        self.record_finding(name, detail, place)
+        self._context.record_finding(name, detail, place, work)
 
     @operation(quick=True)
     def record_refusal(self, name: str, detail: str, place: str, work: Work | None) -> None:
@@ -153,23 +144,12 @@ class ProgramRequests(Part):
         with self._context.session.program as program:
             program.lookups.found(handle, place)
 
-    @operation(quick=True)
-    def withdraw_addition(self, name: str, detail: str, place: str) -> None:
-        """Record that a client has seen the program handle a :meth:`record_finding` with these arguments.
+    def withdraw_kept_login(self) -> None:
+        """Record that a program has logged in by itself, after it got the note :data:`KEPT_LOGIN`."""
+        observations = self._context.observations
+        noted = observation_of(KEPT_LOGIN, "", "", Outcome.DONE)
+        withdrawn = noted._replace(outcome=Outcome.WITHDRAWN)
 
-        Clients up to 0.5.0 do so, and ``hsmbridge java`` for a program that logs in after it got the kept login.
-
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` unless it is one of the few findings for which they do so.
-        """
-        if name not in _WITHDRAWABLE:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.", finding=NO_FINDING)
-        if self._context.session.user is None and not self._context.rules.door.is_owner:
-            return
-
-        def count(outcome: Outcome) -> int:
-            return self._context.observations.counter(observation_of(name, detail, place, outcome))[0]
-
-        # One that comes after a clearing is not about a later use.
-        if count(Outcome.WITHDRAWN) < count(Outcome.DONE) + count(Outcome.REFUSED):
-            self._context.observations.add(observation_of(name, detail, place, Outcome.WITHDRAWN))
+        # If the note was cleared meanwhile, this must not cancel a later program's.
+        if observations.counter(withdrawn)[0] < observations.counter(noted)[0]:
+            observations.add(withdrawn)

@@ -106,7 +106,7 @@ class Wrapping(Part):
                 self._context.count_iv()
             return wrapped
 
-    @operation(later=3, latest=2)
+    @operation(later=3)
     def unwrap(
         self,
         handle: int,

@@ -191,7 +191,7 @@ static bool is_configured(const char *home) {
 }
 
 /* Parses the output of `hsmbridge pkcs11 --slots`: for each slot the fields of a Place, separated by tabs. After an
- * empty line, where older modules stop, comes the log. */
+ * empty line comes the log. */
 static size_t read_slots(char *text, Place *places, size_t capacity) {
     size_t count = 0;
     char *rest = text;

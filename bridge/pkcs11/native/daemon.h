@@ -31,7 +31,7 @@ typedef struct {
     char socket[MAX_PATH_BYTES];
     char cluster[MAX_FIELD]; /* its identifier; empty for the HSM of the home */
     char options[MAX_FIELD]; /* options from the configuration, for the daemon */
-    char more[MAX_FIELD];    /* further options, which an older daemon may ignore */
+    char more[MAX_FIELD];    /* further options, for the report and the switches of a tree */
 } Place;
 
 /* Writes the path of the home; returns false if there is none, or it is too long. */

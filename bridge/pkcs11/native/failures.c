@@ -34,8 +34,9 @@ static void report_failure(const char *function, CK_RV code, FailedRequests fail
     write_text(&call.request, function);
     write_number(&call.request, code);
     (void)send_call(call);
-    forget_reason();              /* that of an older daemon, which lacks the method */
-    (void)take_failed_requests(); /* this request is none of the program's */
+    /* This request is none of the program's, even if it fails. */
+    forget_reason();
+    (void)take_failed_requests();
 }
 
 CK_RV end_function(const char *function, CK_RV code) {

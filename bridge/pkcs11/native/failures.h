@@ -8,5 +8,5 @@
 CK_RV end_function(const char *function, CK_RV code);
 #define logged(code) end_function(__func__, code)
 
-/* Reports that the module refuses a call by a rule of CloudHSM, and returns the code. An older daemon ignores it. */
+/* Reports that the module refuses a call by a rule of CloudHSM, and returns the code. */
 CK_RV refuse_as_aws(CK_SLOT_ID slot, CK_RV code, const char *finding, const char *detail);

@@ -3,6 +3,7 @@
 
 #include "log.h"
 #include "process.h"
+#include "release.h"
 #include "settings.h"
 
 #include <errno.h>
@@ -19,10 +20,9 @@
 #include <unistd.h>
 
 enum {
-    PROTOCOL_VERSION = 1,
     REQUEST_HEAD_ELEMENTS = 2, /* number and method */
     ANSWER_ELEMENTS = 3,       /* number, code and result */
-    FIXED_HELLO_OPTIONS = 8,
+    FIXED_HELLO_OPTIONS = 7,
     ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
     MAX_PROGRAM_NAME = 96,
     MAX_STRICTNESS = 64,
@@ -229,13 +229,12 @@ static void write_hello(Call *call, const Slot *slot, bool join, const char *str
 
     write_request(call, "hello", 2);
     write_array(&call->request, 1);
-    write_number(&call->request, PROTOCOL_VERSION);
+    write_number(&call->request, PROTOCOL);
 
     write_map(&call->request, options);
     write_option(&call->request, "client", "hsmbridge-pkcs11");
     write_option(&call->request, "program", program);
     write_option(&call->request, "run_variables", run_variables);
-    write_option(&call->request, "numbers", "threads");
     write_option(&call->request, "failures", "client");
     write_option(&call->request, "interface", "pkcs11");
     write_option(&call->request, "behavior", place->options);
@@ -256,9 +255,8 @@ static bool is_text(const uint8_t *bytes, size_t length, const char *text) {
     return bytes && length == strlen(text) && memcmp(bytes, text, length) == 0;
 }
 
-/* Stores the token from the answer to "hello", and returns whether the daemon has confirmed the strict mode. */
-static bool read_hello(Reader *result, Slot *slot) {
-    bool is_confirmed = false; /* a daemon echoes the rules that it supports */
+/* Stores the token from the answer to "hello". */
+static void read_hello(Reader *result, Slot *slot) {
     size_t entries = read_map(result);
     while (entries-- && !result->failed) {
         size_t length;
@@ -270,11 +268,9 @@ static bool read_hello(Reader *result, Slot *slot) {
                 memcpy(slot->token, token, sizeof slot->token);
             }
         } else {
-            is_confirmed |= is_text(name, length, "as_aws");
             skip(result);
         }
     }
-    return is_confirmed;
 }
 
 /* Opens a session of the daemon, or with `join` enters that of the slot's other connections. */
@@ -287,14 +283,10 @@ static CK_RV send_hello(int socket, Slot *slot, bool join) {
     Call call = {0};
     write_hello(&call, slot, join, strictness);
     call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
-    if (call.rv != CKR_OK) {
-        return end_call(&call);
-    }
-
-    bool is_confirmed = read_hello(&call.result, slot);
-    if (is_strict && !is_confirmed) {
-        call.rv = CKR_GENERAL_ERROR;
-        note_reason("The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
+    if (call.rv == CKR_OK) {
+        read_hello(&call.result, slot);
+    } else if (call.rv == CKR_FUNCTION_FAILED) { /* no other refusal of "hello" has this code */
+        note_other_daemon(slot->place.socket);
     }
     return end_call(&call);
 }

@@ -22,6 +22,8 @@ enum {
 };
 
 static _Thread_local char reason[MAX_REASON];
+static _Thread_local bool is_for_user;
+static _Atomic bool has_shown_reason;
 
 static struct {
     _Atomic bool is_set;
@@ -38,12 +40,21 @@ void note_reason(const char *format, ...) {
     va_end(arguments);
 }
 
+const char *noted_reason(void) {
+    return reason;
+}
+
 bool has_reason(void) {
     return *reason != '\0';
 }
 
 void forget_reason(void) {
     *reason = '\0';
+    is_for_user = false;
+}
+
+void show_reason(void) {
+    is_for_user = true;
 }
 
 void configure_log(char *fields) {
@@ -162,7 +173,8 @@ static void log_refusal(const char *function, CK_RV code) {
 
     /* Most programs end if the library does not start, and a container takes its log files with it. */
     bool is_start = code == CKR_GENERAL_ERROR && strcmp(function, "C_Initialize") == 0;
-    if (is_start && own > STDERR_FILENO && named != STDERR_FILENO) {
+    bool must_show = (is_start && own >= 0) || (is_for_user && !atomic_exchange(&has_shown_reason, true));
+    if (must_show && own != STDERR_FILENO && named != STDERR_FILENO) {
         write_line(STDERR_FILENO, line);
     }
     close_log(named);

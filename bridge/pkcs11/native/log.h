@@ -8,8 +8,12 @@
 
 /* Keeps the reason why this thread's call is about to fail; a later one replaces it. */
 void note_reason(const char *format, ...) __attribute__((format(printf, 1, 2)));
+const char *noted_reason(void);
 bool has_reason(void);
 void forget_reason(void);
+
+/* Sends the noted reason to standard error too, wherever the log goes. A process shows only the first such reason. */
+void show_reason(void);
 
 /* Logs the code of a function with the noted reason unless it succeeded, and returns the code.
  *

@@ -93,7 +93,7 @@ enum {
 
 static const char OAEP[] = "nnsd";
 
-/* Sent as OAEP's source, which older daemons ignore, if the label is empty and its pointer is not NULL. */
+/* Sent as OAEP's source if the label is empty and its pointer is not NULL. */
 static const CK_ULONG POINTS_TO_NOTHING = 0x80000000;
 
 static const struct {

@@ -367,20 +367,8 @@ def test_cost_of_a_query_does_not_grow_with_the_keys(account, counting):
     assert costs[0] == costs[1] == {"revision": 6, "find": 1, "attributes": 1}
 
 
-def _unknown(*_: object) -> None:
-    raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'labels'.")
-
-
-@pytest.mark.in_process("the engine is patched to answer like an older daemon")
-def test_older_daemon_is_asked_for_each_key(account, monkeypatch):
-    for method in ("revision", "labels", "public_labels"):
-        monkeypatch.setattr(Session, method, _unknown)
-    test_changes_by_others_are_visible_at_once(account)
-    test_public_key_has_an_alias(account)
-
-
 @pytest.mark.in_process("the engine is patched to refuse")
-def test_other_refusal_is_not_taken_for_an_older_daemon(account, monkeypatch):
+def test_a_refused_listing_is_an_error(account, monkeypatch):
     def refuse(*_: object) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "The label is wrong.")
 

@@ -110,11 +110,11 @@ def test_no_exception_goes_unrecorded(run):
     assert [name for name in run.thrown if STEPS[name] == Step()] == []
 
 
-def test_an_older_engine_changes_neither_the_exception_nor_the_verdict(jvm, account, monkeypatch):
-    def unknown(*_):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'recordFailure'.")
+def test_a_failure_to_record_changes_neither_the_exception_nor_the_verdict(jvm, account, monkeypatch):
+    def fail(*_):
+        raise HsmError(ReturnCode.DEVICE_ERROR, "The disk has failed.")
 
-    monkeypatch.setattr(ClusterSession, "record_failure", unknown)
+    monkeypatch.setattr(ClusterSession, "record_failure", fail)
     with recording(jvm.home) as findings, refused(INVALID_SIZE, "multiple of 8"):
         instance("KeyGenerator", "AES", account.provider).init(7)
 

@@ -59,15 +59,6 @@ def test_a_change_is_sent_only_once(client, fake, connect, command):
     assert len(fake.requests) == 1
 
 
-def test_an_older_daemon_derives_a_value_as_a_key(client, fake, connect):
-    answers = {"derive": (0, 7), "export": (0, b"secret"), "destroy": (0, None)}
-    answers["deriveValue"] = R.ARGUMENTS_BAD, "There is no method 'deriveValue'."
-    connect(lambda request: frame(request[0], *answers[request[1]]))
-    assert client.call("deriveValue", 1, 2, b"", {"LABEL": "a", "TOKEN": True}) == b"secret"
-    expected = [["derive", 1, 2, None, {"TOKEN": False}], ["export", 7], ["destroy", 7]]
-    assert [request[1:] for request in fake.requests[1:]] == expected
-
-
 def test_a_connection_that_ended_while_idle_is_replaced(client, fake, connect):
     connect(lambda request: scripted()(request) + frame(0, 5, "so long"), retry=False)
     assert client.call(*SIGN) == SIGNATURE

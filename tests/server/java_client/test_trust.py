@@ -115,7 +115,7 @@ def test_many_threads_renew_a_lost_session_only_once(client, fake, connect):
             return frame(request[0], R.SESSION_HANDLE_INVALID, "That session has ended.")
         if "session" not in request[3]:
             tokens.append(os.urandom(32))
-        return frame(request[0], 0, {"protocol": 1, "session": tokens[-1]})
+        return frame(request[0], 0, {"session": tokens[-1]})
 
     fake.hook = handle
     fake.end_connections()
@@ -187,7 +187,7 @@ def test_the_largest_answer_is_read_with_little_memory(client, connect):
         assert client.call(*SIGN) == bytes(1_044_480)
 
 
-@pytest.mark.parametrize("answer", [{}, {"protocol": 2, "session": bytes(32)}, {"protocol": 1, "session": b"short"}])
+@pytest.mark.parametrize("answer", [{}, {"session": "text"}, {"session": b"short"}])
 def test_an_invalid_answer_to_hello_is_refused(client, fake, answer):
     fake.hook = lambda request: frame(request[0], 0, answer)
     client.refused(R.DEVICE_REMOVED, "open", {"socket": str(fake.path)}, {})

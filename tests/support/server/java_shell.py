@@ -156,7 +156,7 @@ class Fake:
         number, method = request[:2]
         if method == "hello":
             token = request[3].get("session", bytes(32))
-            answer = {"protocol": 1, "session": token, "max_frame": 1 << 20, "max_data": (1 << 20) - 4096}
+            answer = {"session": token, "max_frame": 1 << 20, "max_data": (1 << 20) - 4096}
             return frame(number, 0, answer)
         if method == "strictness":  # each new provider asks
             return frame(number, 0, "false")

@@ -12,6 +12,7 @@ from typing import Any
 
 import msgpack
 
+from bridge.contract.release import PROTOCOL
 from bridge.engine import HsmError, ReturnCode
 from support.waiting import PATIENCE
 
@@ -105,7 +106,7 @@ class Peer:
 
     def hello(self, **options: object) -> Any:
         """Send hello, store the session's token, and return the answer."""
-        answer = self.call("hello", [1], options)
+        answer = self.call("hello", [PROTOCOL], options)
         self.token = answer["session"]
         return answer
 

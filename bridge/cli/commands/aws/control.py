@@ -23,7 +23,8 @@ def control() -> None:
     """Let a test reset the cluster of --ready, inject faults and run drills.
 
     This is for test frameworks; HsmBridgeContainer runs it in the container. A second one is refused. It first prints
-    {"cluster": NAME}, and then answers the requests about NAME as `hsmbridge temporary` does, except accept and check.
+    {"cluster": NAME} with its "protocol" and "release". Then it answers the requests about NAME as
+    `hsmbridge temporary` does, except accept and check.
     "NAME reset" returns the cluster and the resources of AWS's API to their state at the start of this command.
     So keep it running for all your tests, and send one request per line, such as "NAME --fail sign".
 

@@ -87,16 +87,6 @@ RULES = (
         fact="cli/ed25519_is_ec.sh",
     ),
     FindingRule(
-        name="session-key-reference",
-        effect=Effect.TELL,
-        evidence=Evidence.DOCUMENTED,
-        brief="Clients before SDK 5.18 cannot select a session key by its `key-reference`",
-        use="selects a session key by its `key-reference`; only an older hsmbridge records this",
-        at_aws="client SDK 5.18 allows it, and older clients refuse it",
-        remedy="With an older client, select it by `attr.label`",
-        source=guide("ki-cli-sdk"),
-    ),
-    FindingRule(
         name="other-mgf",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

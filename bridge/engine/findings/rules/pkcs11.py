@@ -223,16 +223,6 @@ RULES = (
         source=guide("pkcs11-v3-attributes-interpreting"),
     ),
     FindingRule(
-        name="refused-request",
-        effect=Effect.TELL,
-        evidence=Evidence.DOCUMENTED,
-        brief="The program went on after a mechanism or an attribute was refused",
-        use="was refused a mechanism or attribute, and went on; only an older hsmbridge records this",
-        at_aws="the same refusal",
-        remedy="Make sure that what the program did next replaces the refused request",
-        source=guide("pkcs11-mechanisms"),
-    ),
-    FindingRule(
         name="engine-rsa-size",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

@@ -1,4 +1,4 @@
-"""Findings about a whole run: production is too small for it, or a part of hsmbridge was too old to record it."""
+"""Findings about a whole run: production is too small for it, or hsmbridge could not record all of it."""
 
 from bridge.engine import limits
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
@@ -30,21 +30,5 @@ RULES = (
         use="may have done more than hsmbridge could record in the home",
         at_aws="it may refuse what was not recorded",
         remedy="Make the home writable, with room on its disk; then run `hsmbridge report --clear`, and test again",
-    ),
-    FindingRule(
-        name="older-client",
-        effect=Effect.HIDE,
-        evidence=Evidence.UNKNOWN,
-        use="uses an older jar or PKCS#11 module of hsmbridge, which records only some uses",
-        at_aws="it may refuse what was not recorded",
-        remedy="Update the jar or the module: `hsmbridge jar` and `hsmbridge pkcs11` print their paths",
-    ),
-    FindingRule(
-        name="older-daemon",
-        effect=Effect.HIDE,
-        evidence=Evidence.UNKNOWN,
-        use="may have used an older daemon or command of hsmbridge, which records only some uses",
-        at_aws="it may refuse what was not recorded",
-        remedy="Stop it with `hsmbridge serve --stop` or `hsmbridge aws --stop`, and run `hsmbridge report --clear`",
     ),
 )

@@ -7,6 +7,7 @@
 #include "../daemon.h"
 #include "../log.h"
 #include "../process.h"
+#include "../release.h"
 #include "../settings.h"
 
 #include <dlfcn.h>
@@ -27,6 +28,7 @@ enum {
     MAX_START_OUTPUT = 1024,
     MAX_REQUEST_LINE = 32,
     MAX_OWN_OPTIONS = 64,
+    MAX_RELEASE = 128,
     PASSED_VARIABLES = 2,
     RECEIPT = '?',
     LIBRARY_DEPTH = 2, /* a library is TREE/lib/NAME */
@@ -38,7 +40,6 @@ static struct {
     int control;
     struct stat identity; /* of `control`: a child may close all descriptors, and get the number for another file */
     char file[PATH_MAX];  /* CLOUDHSM_CONFIG_FILENAME at its start */
-    bool is_older;        /* it is of a release that sends no receipts, as its first answer has shown */
 } relay = {.lock = PTHREAD_MUTEX_INITIALIZER, .control = -1};
 
 static char own_tree[PATH_MAX]; /* empty if the library lies in none */
@@ -153,12 +154,10 @@ static bool start_relay(const char *tree) {
     prepare_socket(ends[0]);
     fstat(ends[0], &relay.identity);
     relay.control = ends[0];
-    relay.is_older = false;
     return true;
 }
 
-/* Hands a socket to the relay. One byte goes with it, so that processes can share the control socket.
- * This one asks for a receipt. */
+/* Hands a socket to the relay. One byte goes with it, so that processes can share the control socket. */
 static bool send_socket(int socket) {
     union {
         struct cmsghdr header;
@@ -183,9 +182,7 @@ static bool send_socket(int socket) {
 /* Waits until the relay has the other end of a socket; returns false if it ends or hangs instead.
  *
  * Until then that end must stay open here. macOS takes a socket that only a message refers to for garbage, and shuts it
- * down (unp_gc in XNU's bsd/kern/uipc_usrreq.c).
- *
- * The first request to a relay is `describe`, so one that sends no receipts answers with the description instead. */
+ * down (unp_gc in XNU's bsd/kern/uipc_usrreq.c). */
 static bool await_receipt(int socket) {
     struct pollfd states[] = {{.fd = socket, .events = POLLIN}, {.fd = relay.control, .events = POLLIN}};
     int ready;
@@ -193,12 +190,8 @@ static bool await_receipt(int socket) {
         ready = poll(states, sizeof states / sizeof *states, ANSWER_MILLISECONDS);
     } while (ready < 0 && errno == EINTR);
 
-    uint8_t first;
-    if (ready <= 0 || !states[0].revents || recv(socket, &first, sizeof first, MSG_PEEK) != 1) {
-        return false;
-    }
-    relay.is_older = first != RECEIPT;
-    return relay.is_older || receive_all(socket, &first, sizeof first);
+    uint8_t receipt;
+    return ready > 0 && states[0].revents && receive_all(socket, &receipt, sizeof receipt);
 }
 
 /* Begins a request with its line, and returns its socket; -1 if no relay runs. The caller holds the lock. */
@@ -211,13 +204,27 @@ static int request(const char *word) {
 
     prepare_socket(ends[0]);
     bool sent = send(ends[0], line, strlen(line), MSG_NOSIGNAL) > 0 && send_socket(ends[1]);
-    bool has_arrived = sent && (relay.is_older || await_receipt(ends[0]));
+    bool has_arrived = sent && await_receipt(ends[0]);
     close(ends[1]);
     if (has_arrived) {
         return ends[0];
     }
     close(ends[0]);
     return -1;
+}
+
+/* Returns whether the relay has this library's protocol. A description begins with "release", the number and a name. */
+static bool is_same_release(const char *description) {
+    unsigned protocol = 0;
+    char name[MAX_RELEASE];
+    bool is_named = sscanf(description, "release\t%u\t%127[^\n]", &protocol, name) == 2;
+    if (protocol == PROTOCOL) {
+        return true;
+    }
+
+    note_other_release("the client that it uses", is_named ? name : NULL,
+                       "Run `hsmbridge install-client` again, and replace each copy of its libraries");
+    return false;
 }
 
 /* Has the relay read the configuration; starts it if necessary. The caller holds the lock. */
@@ -232,6 +239,10 @@ static bool describe(const char *tree, char *text, size_t size) {
 
     read_text(socket, text, size);
     close(socket);
+    if (*text && !is_same_release(text)) {
+        leave_relay(); /* the next call starts the relay anew, perhaps after an upgrade */
+        return false;
+    }
     return true;
 }
 

@@ -199,7 +199,7 @@ public final class Shell {
   /** Calls the engine's method of this name, the shortest if there are several. */
   private Object operation(String name, MessageReader in) throws Exception {
     var method = Arrays.stream(Engine.class.getMethods())
-        .filter(each -> each.getName().equals(name.replace("useAddition", "recordFinding")))
+        .filter(each -> each.getName().equals(name))
         .min(Comparator.comparing(each -> each.getParameterCount()))
         .orElseThrow();
 

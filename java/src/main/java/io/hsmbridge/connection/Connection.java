@@ -281,7 +281,8 @@ public final class Connection {
     try {
       return engine.strictness().equals("limits");
     } catch (HsmException e) {
-      return false; // an older daemon lacks the method
+      engine.close();
+      throw ExceptionMapping.unchecked(e);
     }
   }
 

@@ -7,8 +7,8 @@ import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.caller.Team;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.RefusalTexts;
-import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.finding.Notice;
 import io.hsmbridge.finding.Outbox;
 import io.hsmbridge.finding.Work;
@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.logging.Level;
 
 /**
  * Tells the engine what only the provider knows: what a program asks for, and where. It decides
@@ -82,8 +83,7 @@ public final class Observer {
         connection.engine().recordFinding(name, detail, place, work);
       }
     } catch (HsmException e) {
-      // An older daemon lacks the method or the finding. Other failures are left to the operation
-      // that needs the HSM.
+      // Other failures are left to the operation that needs the HSM.
       if (RefusalTexts.isByStrictMode(e, name)) {
         throw exception.apply(e);
       }
@@ -95,7 +95,7 @@ public final class Observer {
    * its own says so with a {@code Refusal} instead.
    */
   public void refused(String name, String detail, Work work) {
-    sendOrRecordOlderDaemon(engine -> engine.recordRefusal(name, detail, place(), work));
+    tell(engine -> engine.recordRefusal(name, detail, place(), work));
     if (work.isRequest()) {
       askedForAlgorithm(work.key());
     }
@@ -130,7 +130,7 @@ public final class Observer {
       }
       return true;
     } catch (RuntimeException e) {
-      // The daemon is older or gone, or the host is ending. The program must get its own exception.
+      // The daemon is gone, or the host is ending. The program must get its own exception.
       return false;
     }
   }
@@ -203,12 +203,8 @@ public final class Observer {
     CallSite site = CallSite.current();
     KeyOrigin.give(key, site);
 
-    long subject = subjectOf(query, found);
-    String request = key == null ? "found-no-key" : "found-key";
-    // An older daemon knows only searches.
-    if (key instanceof PublicKey || !note(request, subject, site)) {
-      note("search", subject, site);
-    }
+    String lookup = key == null ? "found-no-key" : "found-key";
+    note(key instanceof PublicKey ? "search" : lookup, subjectOf(query, found), site);
   }
 
   /** Of a pair, the private key has the higher handle. */
@@ -300,7 +296,7 @@ public final class Observer {
 
     String place = CallSite.current().placeWithoutKey();
     long subject = hasOtherIv ? 0 : 1;
-    sendOrRecordOlderDaemon(engine -> engine.noteRequest("new-iv", subject, 0, place));
+    tell(engine -> engine.noteRequest("new-iv", subject, 0, place));
     return () -> tell(engine -> engine.noteRequest("iv", subject, 0, place));
   }
 
@@ -308,36 +304,26 @@ public final class Observer {
     note(request, subject, CallSite.current());
   }
 
-  /** Returns false if the daemon does not know the request. */
-  private boolean note(String request, long subject, CallSite site) {
-    return tell(
+  private void note(String request, long subject, CallSite site) {
+    tell(
         engine -> {
           long path = site.path(Environments.current().judgesEachTest());
           engine.noteRequest(request, subject, path, site.place());
         });
   }
 
-  /** Sends what a verdict must not miss; a daemon that is too old for it records that instead. */
-  private void sendOrRecordOlderDaemon(Consumer<Engine> message) {
-    if (!tell(message)) {
-      found("older-daemon", "", "", Work.NONE, ExceptionMapping::unchecked);
-    }
+  private void tell(Consumer<Engine> message) {
+    tell(connection::engine, message);
   }
 
-  private boolean tell(Consumer<Engine> message) {
-    return tell(connection::engine, message);
-  }
-
-  /** Returns false if the daemon does not know the message. */
-  private static boolean tell(Supplier<Engine> engine, Consumer<Engine> message) {
+  private static void tell(Supplier<Engine> engine, Consumer<Engine> message) {
     try {
       if (!SoftwareOnlyThreads.isMarked()) {
         message.accept(engine.get());
       }
-      return true;
     } catch (HsmException e) {
-      // Other failures are left to the next operation that needs the HSM.
-      return e.code() != ReturnCodes.ARGUMENTS_BAD;
+      // The next operation that needs the HSM reports such a failure.
+      Log.LOGGER.log(Level.FINE, "The HSM has not got an observation", e);
     }
   }
 

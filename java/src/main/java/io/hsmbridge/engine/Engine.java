@@ -40,8 +40,7 @@ public abstract class Engine {
       (ProcessHandle.current().pid() + "-" + System.nanoTime() + " " + JdkTools.NAME).strip();
 
   /** The options of a session that say how this provider reports what its program does. */
-  public static final Map<String, Object> OBSERVING =
-      Map.of("program", PROGRAM, "numbers", "threads", "notes_ivs", true);
+  public static final Map<String, Object> OBSERVING = Map.of("program", PROGRAM, "notes_ivs", true);
 
   /** These are no refusals by a rule, and are frequent or mean that a further call fails too. */
   private static final Set<Long> NOT_BY_A_RULE =
@@ -158,8 +157,8 @@ public abstract class Engine {
   }
 
   /**
-   * Returns the engine's {@code VERSION}, {@code HOME} and {@code MODE} (fips or non-fips); needs
-   * no login.
+   * Returns the engine's {@code VERSION}, {@code PROTOCOL}, {@code HOME} and {@code MODE} (fips or
+   * non-fips); needs no login.
    */
   public Map<String, Object> info() {
     return call(Method.INFO, MessageReader::template);
@@ -386,15 +385,8 @@ public abstract class Engine {
   public void recordFinding(String name, String detail, String callSite, Work work) {
     if (work.operation().isEmpty()) {
       call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite);
-      return;
-    }
-    try {
+    } else {
       call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite, work.asMap());
-    } catch (HsmException e) {
-      if (!RefusalTexts.lacksArguments(e)) {
-        throw e;
-      }
-      recordFinding(name, detail, callSite, Work.NONE);
     }
   }
 

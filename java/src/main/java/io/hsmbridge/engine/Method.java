@@ -36,7 +36,7 @@ public enum Method {
   DERIVE("derive", false),
   DERIVE_VALUE("deriveValue", true),
   STRICTNESS("strictness", true),
-  RECORD_FINDING("useAddition", true),
+  RECORD_FINDING("recordFinding", true),
   RECORD_REFUSAL("recordRefusal", false),
   RECORD_FAILURE("recordFailure", false),
   RECORD_CLUE("recordClue", false),

@@ -8,15 +8,20 @@ import java.util.regex.Pattern;
  * Recognizes the errors that only their words tell apart. No other class decides by the words of a
  * message.
  *
- * <p>In protocol 1 a refusal has a code and a message, and released clients accept no further
- * field. So the daemon's words that are matched here are part of the protocol, and must not change.
- * The others are those of released commands, and of the JDK.
+ * <p>A refusal has only a code and a message. So the daemon's words that are matched here are part
+ * of the protocol. The others are those of the JDK.
  */
 public final class RefusalTexts {
 
   private static final Pattern MISSING_KEY = Pattern.compile("There is no key 0x([0-9a-f]{16}) ");
 
   private RefusalTexts() {}
+
+  /** Returns the release with which a daemon begins its refusal of another; null if it has none. */
+  public static String releaseOfDaemon(HsmException refusal) {
+    String text = textOf(refusal);
+    return text.startsWith("hsmbridge ") ? text.split(":", 2)[0] : null;
+  }
 
   /** Returns the handle of the key that the HSM does not have. */
   public static Optional<Long> missingKey(HsmException refusal) {
@@ -32,19 +37,6 @@ public final class RefusalTexts {
   }
 
   /**
-   * Returns whether the daemon is too old to have the method. Its code for that is {@code
-   * ARGUMENTS_BAD}, as for a wrong argument.
-   */
-  public static boolean lacksMethod(HsmException refusal) {
-    return refusal.getMessage().startsWith("There is no method ");
-  }
-
-  /** Returns whether the daemon is too old for the last arguments of a method. */
-  static boolean lacksArguments(HsmException refusal) {
-    return refusal.getMessage().startsWith("The arguments have another number");
-  }
-
-  /**
    * Returns whether the strict mode has refused a finding. It uses the code that AWS would, so
    * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.
    *
@@ -52,37 +44,6 @@ public final class RefusalTexts {
    */
   public static boolean isByStrictMode(Throwable refusal, String finding) {
     return textOf(refusal).contains("(" + finding);
-  }
-
-  /**
-   * Returns whether {@code hsmbridge temporary} or {@code hsmbridge aws control} is too old for a
-   * request about an HSM. It takes that for the options of a fault, and answers in click's words.
-   */
-  public static boolean lacksRequest(Exception refusal) {
-    return textOf(refusal).startsWith("Got unexpected extra argument");
-  }
-
-  /**
-   * Returns whether {@code hsmbridge temporary} or {@code hsmbridge aws control} is too old for a
-   * drill.
-   */
-  public static boolean lacksDrill(Exception refusal) {
-    return lacksRequest(refusal) || textOf(refusal).startsWith("There is no drill ");
-  }
-
-  /**
-   * Returns whether {@code hsmbridge temporary} is too old to read {@code hsmbridge.properties}.
-   */
-  public static boolean lacksProperties(Exception refusal) {
-    return textOf(refusal).startsWith("There is no HSM 'properties'");
-  }
-
-  /**
-   * Returns whether {@code hsmbridge} lacks a command, as it lacks {@code aws control} before
-   * version 0.5.0. These are click's words too.
-   */
-  public static boolean lacksCommand(Exception refusal) {
-    return textOf(refusal).contains("No such command");
   }
 
   /**

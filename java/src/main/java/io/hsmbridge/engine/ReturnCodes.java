@@ -4,6 +4,7 @@ package io.hsmbridge.engine;
 public final class ReturnCodes {
 
   public static final long GENERAL_ERROR = 0x05;
+  public static final long FUNCTION_FAILED = 0x06;
   public static final long ARGUMENTS_BAD = 0x07;
   public static final long ATTRIBUTE_READ_ONLY = 0x10;
   public static final long ATTRIBUTE_SENSITIVE = 0x11;

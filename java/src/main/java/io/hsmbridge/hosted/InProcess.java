@@ -6,6 +6,7 @@ import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.MessageReader.Result;
 import io.hsmbridge.engine.MessageWriter;
 import io.hsmbridge.engine.Method;
+import io.hsmbridge.engine.Release;
 import io.hsmbridge.engine.ReturnCodes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,6 +37,12 @@ import java.util.concurrent.atomic.AtomicReference;
  * each other and slow down those that work.
  */
 public final class InProcess {
+
+  /** The host compares this with its own. It reads a class that the jars of all releases have. */
+  public static final long PROTOCOL = Release.PROTOCOL;
+
+  /** This jar's release, for the host's message. */
+  public static final String RELEASE = Release.NAME;
 
   /** The host identifies a method by its index here. */
   private static final List<Method> METHODS =
@@ -88,7 +95,23 @@ public final class InProcess {
   public Engine open(String cluster, Map<String, Object> rules) {
     Map<String, Object> request = new HashMap<>(rules);
     request.putAll(Engine.OBSERVING);
-    return new HostedEngine(host.open(cluster, request));
+    Engine engine = new HostedEngine(host.open(cluster, request));
+    requireOwnRelease(engine);
+    return engine;
+  }
+
+  private static void requireOwnRelease(Engine engine) {
+    Map<String, Object> info = engine.info();
+    if (Release.isOwn(info.get("PROTOCOL"))) {
+      return;
+    }
+
+    engine.close();
+    String release = Release.nameOf(info.get("VERSION"), info.getOrDefault("PROTOCOL", 1));
+    String remedy = "Take this jar off the class path, since that package adds its own";
+    throw new HsmException(
+        ReturnCodes.FUNCTION_FAILED,
+        Release.mismatch("the Python package that hosts this JVM", release, remedy));
   }
 
   private void countCall() {
@@ -179,7 +202,7 @@ public final class InProcess {
       } catch (IOException e) {
         throw new HsmException(
             ReturnCodes.GENERAL_ERROR,
-            "The host has another version than this jar: " + e.getMessage() + ".");
+            "The answer of the host cannot be read: " + e.getMessage() + ".");
       } finally {
         Arrays.fill(frame, (byte) 0);
       }

@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.RefusalTexts;
+import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.File;
@@ -49,6 +50,11 @@ public final class CommandLauncher {
       builder.environment().put("TMPDIR", temporary.getAbsolutePath());
     }
     return start(builder);
+  }
+
+  /** Returns the path of the command that {@link #startWithPipes} has started, for a message. */
+  public static String displayPath() throws IOException {
+    return Quoting.printable(String.valueOf(CommandFinder.find(Home.find())));
   }
 
   /** Returns whether nobody has chosen this temporary folder; the variable TMPDIR then decides. */

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 
@@ -66,6 +67,11 @@ final class OnDemandEndpoint implements Endpoint {
 
     Log.LOGGER.log(Level.INFO, "Started {0} for {1}.", new Object[] {commandLine(), endpoint});
     return endpoint.connect(timeout);
+  }
+
+  @Override
+  public Optional<Path> home() {
+    return Optional.of(home.folder());
   }
 
   /**

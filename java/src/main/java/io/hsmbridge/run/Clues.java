@@ -51,7 +51,7 @@ public final class Clues {
     try {
       return Optional.of(HsmCommand.cluesOf(test)).filter(text -> !text.isEmpty());
     } catch (IOException e) {
-      // The command is older or gone, and the test must keep its own failure.
+      // The command is gone, and the test must keep its own failure.
       return Optional.empty();
     }
   }

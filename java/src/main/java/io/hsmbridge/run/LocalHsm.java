@@ -4,7 +4,6 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.util.HashMap;
@@ -27,9 +26,6 @@ public final class LocalHsm {
     /** {@code hsmbridge.properties} describes it. Providers also get it while no HSM is current. */
     OF_RUN
   }
-
-  /** An older command would reject the name of the test in a request. */
-  private static final String TEST_FILE = "test";
 
   private final Kind kind;
   private final LoginMode mode;
@@ -157,19 +153,6 @@ public final class LocalHsm {
     Map<String, String> both = new HashMap<>(first);
     both.putAll(second);
     return both;
-  }
-
-  /**
-   * Replaces the name for findings that belong to no test, such as those of a bean's end.
-   *
-   * @throws IllegalStateException if the home cannot be written
-   */
-  public void nameTest(String test) {
-    try {
-      Files.writeString(home().resolve(TEST_FILE), test);
-    } catch (IOException e) {
-      throw new IllegalStateException(e.getMessage(), e);
-    }
   }
 
   /** Puts this HSM into the JVM's providers and properties, as it was when it left them. */

@@ -1,6 +1,5 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.software.Software;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +50,7 @@ public record TestProperties(
       Path file = PropertiesFile.path();
       return of(file, HsmCommand.readProperties(file));
     } catch (IOException e) {
-      throw failure(RefusalTexts.lacksProperties(e) ? HsmControl.TOO_OLD : e.getMessage());
+      throw failure(e.getMessage());
     }
   }
 

@@ -60,8 +60,9 @@ record ClassPath(List<ClassLoader> loaders) {
   /**
    * Returns the runtime of a platform and version; null if the user has asked for no runtime.
    *
-   * @throws UnfitRuntimeException if there are only other runtimes, or none can run here
+   * @throws UnfitRuntimeException if there are only those of other platforms, or none can run here
    * @throws DamagedRuntimeException if a runtime's jar cannot be read
+   * @throws IOException if this platform's has another version
    */
   Archive find(Platform platform, String version) throws IOException {
     String obstacle = platform.obstacle();
@@ -86,7 +87,7 @@ record ClassPath(List<ClassLoader> loaders) {
     requireReadableJars();
     String wanted = "io.hsmbridge:hsmbridge-runtime:" + version + ":" + platform.classifier();
     if (!otherVersions.isEmpty()) {
-      throw new UnfitRuntimeException(
+      throw new IOException(
           "the runtime on the class path has the version "
               + String.join(" and ", otherVersions)
               + ", and the provider "

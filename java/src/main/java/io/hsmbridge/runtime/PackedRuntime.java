@@ -1,5 +1,6 @@
 package io.hsmbridge.runtime;
 
+import io.hsmbridge.engine.Release;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -9,9 +10,6 @@ import java.util.List;
 
 /** The runtime for this computer that the artifact hsmbridge-runtime has put on the class path. */
 public final class PackedRuntime {
-
-  /** This jar's version. Its manifest is out of reach in a module, and in a shaded jar. */
-  static final String VERSION = "0.8.0";
 
   /** The program of the runtime for Windows. */
   public static final String PYTHON_ON_WINDOWS = "python.exe";
@@ -25,11 +23,11 @@ public final class PackedRuntime {
   /**
    * Returns the runtime; null if the class path has none at all.
    *
-   * @throws UnfitRuntimeException if it has only runtimes that do not fit
-   * @throws IOException if the runtime's jar is damaged
+   * @throws UnfitRuntimeException if it has only runtimes for other platforms
+   * @throws IOException if the runtime's jar is damaged, or of another version
    */
   public static PackedRuntime find() throws IOException {
-    Archive archive = ClassPath.current().find(Platform.current(), VERSION);
+    Archive archive = ClassPath.current().find(Platform.current(), Release.VERSION);
     return archive == null ? null : new PackedRuntime(archive);
   }
 

@@ -2,7 +2,9 @@ package io.hsmbridge.socket;
 
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /** An address where a daemon listens; {@code toString()} describes it for messages. */
 public interface Endpoint {
@@ -28,6 +30,11 @@ public interface Endpoint {
     return colon > 0 && toString().endsWith(reason.substring(0, colon))
         ? reason.substring(colon + 2)
         : reason;
+  }
+
+  /** Returns the daemon's home, if this program knows it. */
+  default Optional<Path> home() {
+    return Optional.empty();
   }
 
   /** Returns a sentence that says what to do about a failure. */

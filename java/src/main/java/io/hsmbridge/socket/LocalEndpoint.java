@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The daemon of a home: at its socket, or else at its port. Each connection chooses anew, because a
@@ -16,6 +17,11 @@ public record LocalEndpoint(Path socket, Path portFile) implements Endpoint {
     Path file = file();
     Endpoint way = file.equals(portFile) ? new PortEndpoint(file) : new UnixEndpoint(file);
     return way.connect(timeout);
+  }
+
+  @Override
+  public Optional<Path> home() {
+    return Optional.of(socket.toAbsolutePath().getParent());
   }
 
   /** Returns the socket or the port file, whichever leads to the daemon now; it may be missing. */

@@ -73,11 +73,11 @@ final class SessionKeeper {
   private Link openAt(Endpoint place, long deadline) throws IOException {
     Link link = connect(place, deadline);
     try {
-      return attachOrClose(link, deadline);
+      return attachOrClose(place, link, deadline);
     } catch (EOFException | SocketException e) {
       // The daemon stopped right after accepting the connection. The next connection finds or
       // starts another one.
-      return attachOrClose(connect(place, deadline), deadline);
+      return attachOrClose(place, connect(place, deadline), deadline);
     }
   }
 
@@ -86,10 +86,10 @@ final class SessionKeeper {
     return new Link(place.connect(Duration.ofNanos(Math.min(timeout, left))));
   }
 
-  private Link attachOrClose(Link link, long deadline) throws IOException {
+  private Link attachOrClose(Endpoint place, Link link, long deadline) throws IOException {
     long soon = System.nanoTime() + timeout;
     try {
-      attach(link, soon - deadline < 0 ? soon : deadline);
+      attach(place, link, soon - deadline < 0 ? soon : deadline);
       return link;
     } catch (IOException | RuntimeException | Error e) {
       link.close();
@@ -97,28 +97,29 @@ final class SessionKeeper {
     }
   }
 
-  private void attach(Link link, long deadline) throws IOException {
+  private void attach(Endpoint place, Link link, long deadline) throws IOException {
     Session known = current;
-    if (tryJoin(link, known, deadline)) {
+    if (tryJoin(place, link, known, deadline)) {
       return;
     }
     lock.lock();
     try {
       // Another thread may have opened a new session meanwhile.
-      if (current == known || !tryJoin(link, current, deadline)) {
-        renew(link, deadline);
+      if (current == known || !tryJoin(place, link, current, deadline)) {
+        renew(place, link, deadline);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean tryJoin(Link link, Session session, long deadline) throws IOException {
+  private boolean tryJoin(Endpoint place, Link link, Session session, long deadline)
+      throws IOException {
     if (session == null || session.hasEnded()) {
       return false;
     }
     try {
-      session.join(link, deadline);
+      session.join(place, link, deadline);
       return true;
     } catch (HsmException e) {
       if (e.code() == ReturnCodes.SESSION_HANDLE_INVALID) {
@@ -129,9 +130,9 @@ final class SessionKeeper {
     }
   }
 
-  private void renew(Link link, long deadline) throws IOException {
+  private void renew(Endpoint place, Link link, long deadline) throws IOException {
     try {
-      Session.open(link, options, deadline);
+      Session.open(place, link, options, deadline);
     } catch (HsmException e) {
       throw new RefusedHello(e);
     }

@@ -1,20 +1,16 @@
 package io.hsmbridge.socket;
 
-import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.MessageReader.Result;
 import io.hsmbridge.engine.Method;
-import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -284,29 +280,5 @@ public final class SocketEngine extends Engine {
             + outcome
             + " The next operation connects again. "
             + endpoint.remedy(e));
-  }
-
-  @Override
-  public byte[] deriveValue(
-      long baseKey, long mechanism, byte[] parameter, Map<String, Object> template) {
-    try {
-      return super.deriveValue(baseKey, mechanism, parameter, template);
-    } catch (HsmException e) {
-      if (!RefusalTexts.lacksMethod(e)) {
-        throw e;
-      }
-    }
-
-    // An older daemon does not have the method, but can export a derived key.
-    Map<String, Object> sessionTemplate = new HashMap<>(template);
-    sessionTemplate.remove(Attributes.LABEL);
-    sessionTemplate.put(Attributes.TOKEN, false);
-
-    long secret = derive(baseKey, mechanism, parameter, sessionTemplate);
-    try {
-      return export(secret);
-    } finally {
-      destroy(secret);
-    }
   }
 }

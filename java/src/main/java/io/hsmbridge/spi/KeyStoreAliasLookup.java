@@ -3,15 +3,12 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.RefusalTexts;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.Function;
 
 /**
@@ -42,52 +39,23 @@ final class KeyStoreAliasLookup {
   Labels labels() {
     Engine engine = connection.engine();
     // Read before the labels, so that the next call notices changes that happen meanwhile.
-    String revision = revision(engine);
+    String revision = engine.revision();
     Labels cached = labels;
     if (!cached.revision.equals(revision)) {
-      cached = new Labels(revision, read(engine, false), read(engine, true));
+      cached = new Labels(revision, read(engine::labels), read(engine::publicLabels));
       labels = cached;
     }
     return cached;
   }
 
-  private static Set<String> read(Engine engine, boolean ofPublicKeys) {
-    Function<String, String[]> pageAfter = ofPublicKeys ? engine::publicLabels : engine::labels;
+  private static Set<String> read(Function<String, String[]> pageAfter) {
     Set<String> names = new TreeSet<>();
-
-    try {
-      String[] next = pageAfter.apply("");
-      while (next.length > 0) {
-        Collections.addAll(names, next);
-        next = pageAfter.apply(next[next.length - 1]);
-      }
-    } catch (HsmException e) {
-      requireOlderDaemon(e);
-      Map<String, Object> template =
-          ofPublicKeys ? Map.of(Attributes.CLASS, Attributes.CLASS_PUBLIC_KEY) : Map.of();
-      search(engine, template).stream()
-          .filter(key -> key.isPublicKey() == ofPublicKeys)
-          .forEach(key -> names.add(key.label()));
-      names.remove("");
+    String[] next = pageAfter.apply("");
+    while (next.length > 0) {
+      Collections.addAll(names, next);
+      next = pageAfter.apply(next[next.length - 1]);
     }
-
     return Collections.unmodifiableSet(names);
-  }
-
-  private static String revision(Engine engine) {
-    try {
-      return engine.revision();
-    } catch (HsmException e) {
-      requireOlderDaemon(e);
-      return UUID.randomUUID().toString();
-    }
-  }
-
-  /** Rethrows any refusal except that of an older daemon, which lacks the method. */
-  private static void requireOlderDaemon(HsmException refusal) {
-    if (!RefusalTexts.lacksMethod(refusal)) {
-      throw refusal;
-    }
   }
 
   /**
@@ -99,7 +67,7 @@ final class KeyStoreAliasLookup {
       return List.of();
     }
     Engine engine = connection.engine();
-    String revision = revision(engine);
+    String revision = engine.revision();
     Search cached = lastSearch;
     if (!cached.revision.equals(revision) || !cached.label.equals(label)) {
       cached = new Search(revision, label, search(engine, Map.of(Attributes.LABEL, label)));

@@ -196,7 +196,6 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    *
    * @throws AssertionError if the program never met the fault, or failed before it
    * @throws IllegalArgumentException unless the patience is positive
-   * @throws IllegalStateException if the HSM's hsmbridge is too old for a patience
    */
   @Override
   public Outcome drill(Drill drill, Drill.Program program, Duration patience) {

@@ -121,7 +121,7 @@ public interface TestHsm {
    * Returns the HSM to its first state: new keys and users go, deleted ones come back, and faults
    * end. Providers stay logged in, and the report keeps what it has.
    *
-   * @throws IllegalStateException if the HSM is closed, or its hsmbridge is older than 0.5.0
+   * @throws IllegalStateException if the HSM is closed
    */
   void reset();
 

@@ -7,17 +7,6 @@ import org.junit.jupiter.api.Test;
 
 class RefusalTextsTest {
 
-  private static final HsmException NO_METHOD =
-      new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no method 'useAddition'.");
-  private static final HsmException NO_ROW =
-      new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no finding 'rate': update hsmbridge.");
-
-  @Test
-  void tellsAMissingMethodFromAWrongArgument() {
-    assertTrue(RefusalTexts.lacksMethod(NO_METHOD));
-    assertFalse(RefusalTexts.lacksMethod(NO_ROW));
-  }
-
   @Test
   void tellsTheStrictModeFromABusyDaemon() {
     HsmException strict =
@@ -31,8 +20,9 @@ class RefusalTextsTest {
   }
 
   @Test
-  void tellsTheStrictModeFromAnOlderDaemon() {
-    assertFalse(RefusalTexts.isByStrictMode(NO_METHOD, "rate"));
-    assertFalse(RefusalTexts.isByStrictMode(NO_ROW, "rate"));
+  void tellsTheStrictModeFromAnUnknownFinding() {
+    var unknown = new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no finding 'rate'.");
+
+    assertFalse(RefusalTexts.isByStrictMode(unknown, "rate"));
   }
 }

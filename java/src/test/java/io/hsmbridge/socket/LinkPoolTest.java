@@ -49,7 +49,7 @@ class LinkPoolTest {
 
     @Override
     public void read(ByteBuffer buffer, long deadline) {
-      Map<String, Object> answer = Map.of("protocol", 1, "session", new byte[32]);
+      Map<String, Object> answer = Map.of("session", new byte[32]);
       buffer.put(new MessageWriter().frame(List.of(Engine.threadNumber(), 0, answer)));
     }
 
@@ -77,7 +77,7 @@ class LinkPoolTest {
     }
     HelloWire wire = new HelloWire();
     Link link = new Link(wire);
-    Session.open(link, new ClientOptions(true, null, Map.of()), deadline);
+    Session.open(timeout -> wire, link, new ClientOptions(true, null, Map.of()), deadline);
     wires.put(link, wire);
     return link;
   }

@@ -29,7 +29,7 @@ final class IdleHsms {
       return Fixtures.annotated(test, settings.mode(), settings.shape());
     }
     OpenHsms.makeCurrent(idle);
-    idle.nameTest(test);
+    idle.control().nameTest(test);
     return idle;
   }
 

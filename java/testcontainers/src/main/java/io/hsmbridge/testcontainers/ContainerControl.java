@@ -1,9 +1,10 @@
 package io.hsmbridge.testcontainers;
 
 import com.github.dockerjava.api.DockerClient;
-import io.hsmbridge.engine.RefusalTexts;
+import io.hsmbridge.engine.Release;
 import io.hsmbridge.run.HsmControl;
 import java.io.IOException;
+import java.util.Map;
 
 /**
  * The command that resets one container and injects its faults. It starts with the container,
@@ -11,22 +12,35 @@ import java.io.IOException;
  */
 final class ContainerControl {
 
-  private static final String TOO_OLD =
-      "reset, fault and drill need an image of hsmbridge 0.5.0 or newer, and this one is older."
-          + " Pull or build a newer image.";
+  private static final String OTHER_RELEASE =
+      "Use one version for both: name the image's version in your build, or pull the image of this"
+          + " jar's version";
 
   private ExecChannel channel;
   private HsmControl control;
   private Exception failure;
 
-  /** Starts the command, and waits until it has the first state. */
+  /**
+   * Starts the command, and waits until it has the first state.
+   *
+   * @throws IllegalStateException if the image is of another release
+   */
   ContainerControl(DockerClient docker, String container) {
+    Map<String, String> greeting;
     try {
       channel = new ExecChannel(docker, container, "hsmbridge", "aws", "control");
-      control = new HsmControl(channel, channel.receive().get("cluster"));
+      greeting = channel.receive();
     } catch (IOException | RuntimeException e) {
       failure = e;
+      return;
     }
+
+    // The command ends with its container, which Testcontainers stops after this exception.
+    if (!Release.isOwn(greeting.get("protocol"))) {
+      throw new IllegalStateException(
+          Release.mismatch("the image", greeting.get("release"), OTHER_RELEASE));
+    }
+    control = new HsmControl(channel, greeting.get("cluster"));
   }
 
   /**
@@ -37,9 +51,6 @@ final class ContainerControl {
   HsmControl requests() {
     if (failure == null) {
       return control;
-    }
-    if (RefusalTexts.lacksCommand(failure)) {
-      throw new IllegalStateException(TOO_OLD, failure);
     }
     throw new IllegalStateException(
         "reset, fault and drill need `docker exec -i CONTAINER hsmbridge aws control`, which did"

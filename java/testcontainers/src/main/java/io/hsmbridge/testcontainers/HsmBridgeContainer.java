@@ -457,8 +457,8 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    * <p>The resources that were created through AWS's API go too, such as KMS keys, aliases, key
    * stores, backups and further clusters. Users and roles of IAM stay, with their credentials.
    *
-   * @throws IllegalStateException if the container does not run, if its image is older than 0.5.0,
-   *     or if the cluster's last HSM was deleted
+   * @throws IllegalStateException if the container does not run, or if the cluster's last HSM was
+   *     deleted
    */
   @Override
   public void reset() {
@@ -479,7 +479,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    * {@inheritDoc}
    *
    * @throws IllegalArgumentException if {@code hsmbridge fault} has no such options
-   * @throws IllegalStateException if the container does not run, or its image is older than 0.5.0
+   * @throws IllegalStateException if the container does not run
    */
   @Override
   public void fault(String... options) {
@@ -490,7 +490,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    * {@inheritDoc}
    *
    * @throws AssertionError if the program never met the fault, or failed before it
-   * @throws IllegalStateException if the container does not run, or its image is older than 0.5.0
+   * @throws IllegalStateException if the container does not run
    */
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
@@ -502,7 +502,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    *
    * @throws AssertionError if the program never met the fault, or failed before it
    * @throws IllegalArgumentException unless the patience is positive
-   * @throws IllegalStateException if the HSM's hsmbridge is too old for a patience
+   * @throws IllegalStateException if the container does not run
    */
   @Override
   public Outcome drill(Drill drill, Drill.Program program, Duration patience) {

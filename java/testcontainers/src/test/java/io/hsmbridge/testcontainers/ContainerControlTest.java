@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.hsmbridge.engine.Release;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -20,18 +21,37 @@ class ContainerControlTest {
 
   @Test
   void requestsNameTheClusterOfTheGreeting() throws IOException {
-    FakeEngine engine = new FakeEngine(each -> each.print("{\"cluster\": \"cluster-a\"}\n{}\n"));
+    String greeting = "{\"cluster\": \"cluster-a\", \"protocol\": " + Release.PROTOCOL + "}\n";
+    FakeEngine engine = new FakeEngine(each -> each.print(greeting + "{}\n"));
 
     new ContainerControl(engine.client(), "id").requests().reset();
 
     assertEquals("cluster-a reset\n", engine.read());
   }
 
-  @Test
-  void olderImageIsNamed() {
-    String message = refusal(engine -> engine.exit("Error: No such command 'control'.\n"));
+  private static String failedStart(String greeting) {
+    FakeEngine engine = new FakeEngine(each -> each.print(greeting + "\n"));
+    return assertThrows(
+            IllegalStateException.class, () -> new ContainerControl(engine.client(), "id"))
+        .getMessage();
+  }
 
-    assertTrue(message.contains("need an image of hsmbridge 0.5.0 or newer"), message);
+  @Test
+  void imageOfAnotherReleaseFailsTheStart() {
+    String message =
+        failedStart("{\"protocol\": 99, \"release\": \"hsmbridge 9.9.9 (protocol 99)\"}");
+
+    String both =
+        "This jar is " + Release.NAME + ", but the image is hsmbridge 9.9.9 (protocol 99).";
+    assertTrue(message.startsWith(both), message);
+    assertTrue(message.contains("name the image's version in your build"), message);
+  }
+
+  @Test
+  void imageThatNamesNoReleaseFailsTheStart() {
+    String message = failedStart("{\"cluster\": \"cluster-a\"}");
+
+    assertTrue(message.contains("the image is hsmbridge 0.8.0 or earlier (protocol 1)"), message);
   }
 
   @Test
