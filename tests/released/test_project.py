@@ -29,6 +29,7 @@ from support.cli.script import typed
 from support.paths import ROOT
 from support.short_folder import short_folder
 from support.short_lived import compile_java_once
+from support.waiting import until
 
 HERE = Path(__file__).parent
 ORDERS = {"HSM_USER": "orders", "HSM_PASSWORD": "orders-password"}
@@ -192,3 +193,5 @@ def test_a_jvm_with_the_file_on_its_class_path_gets_its_hsm(project, classes):
     command = f'java -cp "$(hsmbridge jar):{classes}:." Sign target/keys.p12 keystore-password'
 
     assert typed(project / "no-home", command) == SIGNED
+    # The command outlives the JVM by a moment, and must not clean up while the fixture does.
+    until(lambda: not any(project.glob("hsm-*")), "the command has removed its HSM")
