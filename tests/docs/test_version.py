@@ -5,7 +5,6 @@ import re
 import pytest
 
 from bridge import __version__
-from bridge.aws import jar_downloads
 from support.docs.pages import PAGES, text_of
 from support.paths import ROOT
 
@@ -43,6 +42,6 @@ def test_the_file_names_this_version(file):
     assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 
-def test_the_changelog_lists_the_same_versions():
+def test_the_newest_release_in_the_changelog_is_this_version():
     listed = re.findall(r"^## \[([\d.]+)\]", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
-    assert sorted(listed) == sorted([__version__, *jar_downloads.EARLIER_VERSIONS])
+    assert listed[0] == __version__

@@ -132,24 +132,19 @@ def test_the_example_builds_as_its_readme_says(machine, tmp_path):
 
 @needs("iptables", "mvn")
 @pytest.mark.parametrize(
-    ("example", "ci", "tests", "version"),
-    [
-        ("testcontainers", "gitlab", 4, __version__),
-        ("testcontainers-spring", "github", 1, __version__),
-        ("testcontainers", "github", 4, "0.2.0"),
-    ],
+    ("example", "ci", "tests"), [("testcontainers", "gitlab", 4), ("testcontainers-spring", "github", 1)]
 )
-def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests, version):
+def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests):
     (step,) = re.findall(r"mvn .*", (EXAMPLES / f"testcontainers/ci/{ci}.yml").read_text())
     # The service of GitLab has a name of its own; localhost has nothing there.
     address = "127.0.0.2" if ci == "gitlab" else "127.0.0.1"
     (tmp_path / "hosts").write_text(f"{Path('/etc/hosts').read_text()}\n127.0.0.2 hsm\n")
     service = f'docker run -d --name {NAME} -p {address}:4566:4566 "$IMAGE"; docker exec {NAME} hsmbridge aws login'
     run_script(["sh", "-eu"], service, machine, tmp_path)
-    job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums -Dhsmbridge.version={version}"
+    job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums"
     output = run_script(["unshare", "-m", "sh", "-eu"], job, machine, copy_of(example, tmp_path))
     assert f"Tests run: {tests}, Failures: 0, Errors: 0, Skipped: 0" in output, output[-3000:]
-    assert re.search(rf"Downloaded from hsmbridge.*/hsmbridge-testcontainers-{version}\.jar", output)
+    assert re.search(rf"Downloaded from hsmbridge.*/hsmbridge-testcontainers-{__version__}\.jar", output)
 
 
 @needs("iptables")

@@ -1,9 +1,7 @@
-"""The image's Maven repository serves builds that name an earlier version."""
+"""The image's Maven repository has the jars of its own version, and no others."""
 
 import hashlib
-import json
 import os
-import re
 import shutil
 import socket
 import threading
@@ -21,11 +19,8 @@ from bridge.jvm import jar_path
 from support.examples.projects import COPY_DEPENDENCIES, REPOSITORY, gradle, maven
 from support.needs import needs
 
-EARLIER = "0.2.0"
-
 POM = """\
 <project xmlns="http://maven.apache.org/POM/4.0.0">
-  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.hsmbridge</groupId>
   <artifactId>{artifact}</artifactId>
@@ -44,16 +39,10 @@ def path_of(artifact: str, version: str, ending: str) -> str:
     return f"io/hsmbridge/{artifact}/{version}/{artifact}-{version}{ending}"
 
 
-def module_metadata(artifact: str) -> bytes:
-    """Return the file that Gradle publishes beside a POM, and prefers to it."""
-    component = {"group": "io.hsmbridge", "module": artifact, "version": __version__}
-    return json.dumps({"formatVersion": "1.1", "component": component, "variants": []}).encode()
-
-
 def deploy(folder: Path, artifact: str, dependencies: str = "") -> None:
     """Write an artifact of the current version, with the provider's jar as its content."""
     pom = POM.format(artifact=artifact, version=__version__, more=dependencies)
-    files = {".pom": pom.encode(), ".module": module_metadata(artifact), ".jar": jar_path().read_bytes()}
+    files = {".pom": pom.encode(), ".jar": jar_path().read_bytes()}
     for ending, content in files.items():
         file = folder / path_of(artifact, __version__, ending)
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -83,55 +72,36 @@ def url(app: Starlette) -> Iterator[str]:
         thread.join()
 
 
-def test_an_earlier_version_has_the_current_jar_and_a_pom_of_its_own(app):
-    with TestClient(app, base_url="http://localhost/maven") as client:
-        pom = client.get(path_of("outer", EARLIER, ".pom")).text
-        assert re.findall("<version>(.*)</version>", pom) == [EARLIER, __version__]
-        assert client.get(path_of("inner", EARLIER, ".jar")).content == jar_path().read_bytes()
-
-        for ending in (".pom", ".jar"):
-            content = client.get(path_of("inner", EARLIER, ending)).content
-            checksum = client.get(path_of("inner", EARLIER, f"{ending}.sha1")).text
-            assert checksum == hashlib.sha1(content, usedforsecurity=False).hexdigest()
-
-
-@pytest.mark.parametrize("ending", [".module", ".module.sha1"])
-def test_only_the_current_version_has_gradles_metadata(app, ending):
+@pytest.mark.parametrize("ending", [".pom", ".jar"])
+def test_another_version_is_not_found(app, ending):
     with TestClient(app, base_url="http://localhost/maven") as client:
         assert client.get(path_of("inner", __version__, ending)).status_code == 200
-        assert client.get(path_of("inner", EARLIER, ending)).status_code == 404
-
-
-def test_other_versions_unknown_artifacts_and_uploads_are_refused(app):
-    with TestClient(app, base_url="http://localhost/maven") as client:
-        assert client.get(path_of("inner", "0.2.9", ".pom")).status_code == 404
-        assert client.get(path_of("unknown", EARLIER, ".pom")).status_code == 404
-        assert client.put(path_of("inner", EARLIER, ".pom")).status_code == 405
+        assert client.get(path_of("inner", "0.7.0", ending)).status_code == 404
 
 
 @needs("mvn")
-def test_maven_gets_the_current_jars_for_an_earlier_version(url, tmp_path):
+def test_maven_gets_the_jars(url, tmp_path):
     for artifact in ("inner", "outer"):  # of the last run
         shutil.rmtree(REPOSITORY / "io/hsmbridge" / artifact, ignore_errors=True)
     repositories = f"<repositories><repository><id>hsmbridge</id><url>{url}</url></repository></repositories>"
-    dependencies = DEPENDENCY.format(artifact="outer", version=EARLIER)
+    dependencies = DEPENDENCY.format(artifact="outer", version=__version__)
     (tmp_path / "pom.xml").write_text(POM.format(artifact="build", version="1", more=repositories + dependencies))
 
     maven(tmp_path, os.environ, "--strict-checksums", COPY_DEPENDENCIES, "-DoutputDirectory=jars")
 
-    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{EARLIER}.jar"]
+    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{__version__}.jar"]
 
 
 @needs("gradle")
-def test_gradle_gets_the_current_jars_for_an_earlier_version(url, tmp_path):
+def test_gradle_gets_the_jars(url, tmp_path):
     (tmp_path / "settings.gradle").touch()
     (tmp_path / "build.gradle").write_text(
         f"repositories {{ maven {{ url = '{url}' }} }}\n"
         "configurations { jars }\n"
-        f"dependencies {{ jars 'io.hsmbridge:outer:{EARLIER}' }}\n"
+        f"dependencies {{ jars 'io.hsmbridge:outer:{__version__}' }}\n"
         "task copyJars(type: Copy) { from configurations.jars; into 'jars' }\n"
     )
 
     gradle(tmp_path, os.environ, "--refresh-dependencies", "copyJars")
 
-    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{EARLIER}.jar"]
+    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{__version__}.jar"]
