@@ -26,7 +26,6 @@ def initialize_classes() -> None:
     """Create the constants of all classes in the jar. Some would otherwise appear only after a rare race."""
     with zipfile.ZipFile(jar_path()) as jar:
         files = [name for name in jar.namelist() if name.startswith("io/") and name.endswith(".class")]
-    files.remove("io/hsmbridge/fixture/Sdk3Refusal.class")  # its initializer is there to throw
     for file in files:
         java(file.removesuffix(".class").replace("/", "."))
 

@@ -127,7 +127,7 @@ public final class AwsEndpoint implements AutoCloseable {
      * @return the value for the system property {@code hsmbridge.home}; set it before you create a
      *     provider
      * @throws IllegalStateException if that provider would be AWS's, because its jar comes first on
-     *     the class path
+     *     the class path, or if the jar of client SDK 3 is on it
      */
     public Path home() {
       ProviderJar.requireOurs();

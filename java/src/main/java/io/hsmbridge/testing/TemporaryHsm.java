@@ -41,7 +41,8 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * close.
    *
    * @throws IllegalStateException if this JVM already has an open one, AWS's jar comes before
-   *     hsmbridge's on the class path, or the HSM cannot be created
+   *     hsmbridge's on the class path, the jar of client SDK 3 is on it, or the HSM cannot be
+   *     created
    */
   public TemporaryHsm() {
     this(new String[0]);

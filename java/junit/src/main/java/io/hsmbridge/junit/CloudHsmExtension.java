@@ -40,6 +40,7 @@ final class CloudHsmExtension extends JudgingExtension
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     if (context.getTestMethod().isEmpty() && Settings.of(mode, context).isPresent()) {
       ProviderJar.requireOurs();
+      requireNoSdk3(context);
       Preloading.schedule();
       Scope.enterOnDemand(mode, context);
     }

@@ -1,5 +1,6 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.Clues;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.LocalHsm;
@@ -35,6 +36,14 @@ abstract class JudgingExtension
           + " class its own JVM: -DreuseForks=false in Maven, forkEvery = 1 in Gradle.";
 
   final LoginMode mode = LoginMode.ofJvm();
+
+  /**
+   * Checks the loader of the test's class. That of Quarkus has the jar of client SDK 3 although the
+   * build has excluded it.
+   */
+  static void requireNoSdk3(ExtensionContext context) {
+    context.getTestClass().map(Class::getClassLoader).ifPresent(ProviderJar::requireNoSdk3In);
+  }
 
   /** Gives a class or a test its HSM. This runs before each piece of its code. */
   void enter(ExtensionContext context) {}

@@ -5,6 +5,8 @@ import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.util.Optional;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
+import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 
@@ -14,10 +16,19 @@ import org.junit.jupiter.api.extension.ParameterContext;
  *
  * @hidden
  */
-public final class RunExtension extends JudgingExtension {
+public final class RunExtension extends JudgingExtension implements ExecutionCondition {
 
   /** Creates the extension. */
   public RunExtension() {}
+
+  /** Disables nothing. This is the only callback that comes before each framework's start. */
+  @Override
+  public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    if (mode == LoginMode.PROGRAM && context.getTestMethod().isEmpty()) {
+      requireNoSdk3(context);
+    }
+    return ConditionEvaluationResult.enabled(null);
+  }
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {

@@ -365,8 +365,8 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    * {@code hsmbridge.config}, {@code HSM_USER} and {@code HSM_PASSWORD}. Stopping the container
    * restores them, and the provider that was registered before.
    *
-   * @throws IllegalStateException if the container does not run, or if {@code CloudHsmProvider}
-   *     comes from AWS's jar
+   * @throws IllegalStateException if the container does not run, {@code CloudHsmProvider} comes
+   *     from AWS's jar, or the jar of client SDK 3 is on the class path
    * @throws UncheckedIOException if the configuration cannot be written to a temporary folder
    */
   public synchronized void configureProvider() {

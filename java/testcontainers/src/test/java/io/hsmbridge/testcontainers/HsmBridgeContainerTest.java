@@ -99,7 +99,20 @@ class HsmBridgeContainerTest {
   @Test
   void anotherJarsProviderIsRefused(@TempDir Path folder) throws IOException {
     String source = "package com.amazonaws.cloudhsm.jce.provider; class CloudHsmProvider {}";
-    Path file = Files.writeString(folder.resolve("CloudHsmProvider.java"), source);
+
+    assertRefusedWith(source, folder, "CloudHsmProvider comes from " + folder);
+  }
+
+  @Test
+  void theJarOfSdk3IsRefused(@TempDir Path folder) throws IOException {
+    String source = "package com.cavium.provider; class CaviumProvider {}";
+
+    assertRefusedWith(source, folder, folder + " has CaviumProvider");
+  }
+
+  /** Asks for the provider while the thread's class loader has the class of a source. */
+  private void assertRefusedWith(String source, Path folder, String start) throws IOException {
+    Path file = Files.writeString(folder.resolve("Other.java"), source);
     ToolProvider.getSystemJavaCompiler().run(null, null, null, "-d", "" + folder, "" + file);
 
     ClassLoader before = Thread.currentThread().getContextClassLoader();
@@ -107,7 +120,7 @@ class HsmBridgeContainerTest {
       Thread.currentThread().setContextClassLoader(other);
       for (Executable use : List.<Executable>of(hsm::provider, hsm::configureProvider)) {
         String message = assertThrows(IllegalStateException.class, use).getMessage();
-        assertTrue(message.startsWith("CloudHsmProvider comes from " + folder), message);
+        assertTrue(message.startsWith(start), message);
       }
     } finally {
       Thread.currentThread().setContextClassLoader(before);

@@ -47,7 +47,6 @@ public final class RunSession implements LauncherSessionListener {
       launcher.registerLauncherDiscoveryListeners(
           new Autodetection(), new MissingEngines(failures::add));
     } else {
-      ProviderJar.prepareForSdk3();
       // A project without hsmbridge.properties may have had such tests before it got this version.
       launcher.registerLauncherDiscoveryListeners(new MissingEngines(Console::warn));
     }

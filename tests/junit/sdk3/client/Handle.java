@@ -1,3 +1,0 @@
-package com.cavium.key;
-
-public interface Handle {}
