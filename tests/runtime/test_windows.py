@@ -51,10 +51,11 @@ def test_a_library_must_be_part_of_windows_or_beside_python(tmp_path):
 def test_a_library_that_is_loaded_at_its_first_use_counts_too(tmp_path):
     file = binary(tmp_path / "python.exe")
     content = bytearray(file.read_bytes())
-    # The headers end with zeros, which leave room for a table of one row, and a name.
-    table, name = 0x380, 0x3C0
+    # The headers end with zeros, which leave room for a table of one row, a name, and a list of one function.
+    table, name, functions = 0x380, 0x3C0, 0x3D0
     struct.pack_into("<I", content, optional_header_of(content) + 112 + 8 * 13, table)
-    struct.pack_into("<II", content, table, 1, name)
+    struct.pack_into("<5I", content, table, 1, name, 0, functions, functions)
+    struct.pack_into("<Q", content, functions, 1 << 63 | 1)  # the function with the ordinal 1
     struct.pack_into("8s", content, name, b"late.dll")
     file.write_bytes(content)
 
