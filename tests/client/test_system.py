@@ -39,10 +39,14 @@ def systems_of(new_tree, strict, programs, classes, tmp_path):
 
 @pytest.mark.parametrize("component", ["cli", "pkcs11", "dyn", "jce"])
 def test_only_a_system_without_a_client_of_aws_is_named(systems_of, component):
-    assert systems_of(component, b'NAME="F\xfcr uns"\nVERSION_ID=1\nID=wolfi\nID_LIKE=ubuntu\n') == {"wolfi"}
+    assert systems_of(component, 'NAME="Für uns"\nVERSION_ID=1\nID=wolfi\nID_LIKE=ubuntu\n'.encode()) == {"wolfi"}
     assert systems_of(component, b'NAME="Amazon Linux"\nID="amzn"\n') == set()
 
 
 @pytest.mark.parametrize("component", ["pkcs11", "jce"])
 def test_a_distribution_without_an_identifier_is_named_as_linux(systems_of, component):
     assert systems_of(component, b"NAME=Ours\n") == {"linux"}
+
+
+def test_a_release_file_that_is_not_utf_8_stops_no_command(systems_of):
+    assert systems_of("cli", 'NAME="Für uns"\nID=wolfi\n'.encode("latin-1")) == {"linux"}

@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The system that this JVM runs on. {@code bridge/locate/operating_system.py} reads it alike. */
+/** The system that this JVM runs on. {@code bridge/locate/operating_system.py} names it alike. */
 public final class OperatingSystem {
+
+  private static final Pattern IDENTIFIER = Pattern.compile("(?m)^ID=[\"']?([\\w.-]{1,32})");
 
   private OperatingSystem() {}
 
@@ -31,7 +33,7 @@ public final class OperatingSystem {
       return System.getProperty("os.name");
     }
 
-    Matcher identifier = Pattern.compile(Rules.get("system.identifier")).matcher(release);
+    Matcher identifier = IDENTIFIER.matcher(release);
     return identifier.find() ? identifier.group(1) : "linux";
   }
 
