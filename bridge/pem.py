@@ -18,7 +18,7 @@ from bridge.der import (
     to_der,
     unsigned,
 )
-from bridge.text import base64_bytes, decode_text
+from bridge.text import ascii_text, base64_bytes
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
@@ -90,13 +90,10 @@ class Block:
 def blocks(data: bytes) -> Iterator[Block]:
     r"""Return the complete blocks of a file.
 
-    The text around them may be in any encoding. Their lines may be indented or joined, or end in ``\n`` as two
+    The file may be in any encoding. The blocks' lines may be indented or joined, or end in ``\n`` as two
     characters, as in variables and JSON.
     """
-    try:
-        text = decode_text(data)
-    except ValueError:
-        text = data.decode("latin-1")
+    text = ascii_text(data)
 
     begin: re.Match[str] | None = None
     for line in _BOUNDARY.finditer(text):
@@ -131,10 +128,10 @@ def public_key(data: bytes) -> PublicKeyTypes:
         ders = [to_der(block.content) for block in usable] or split_sequences(data)
         if ders:
             first, *others = _leaf_keys(ders)
-        elif lines := _SSH.findall(data):
+        elif lines := _SSH.findall(ascii_text(data).encode()):
             first, *others = [cast("PublicKeyTypes", load_ssh_public_key(line)) for line in lines]
         else:
-            decoded = base64_bytes(decode_text(data))
+            decoded = base64_bytes(ascii_text(data))
             first, *others = _leaf_keys(split_sequences(decoded))
     except (ValueError, IndexError):
         raise ValueError(_NO_KEY) from None

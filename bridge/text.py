@@ -17,14 +17,7 @@ from bridge.jars import is_in_jar, read_from_jar
 from bridge.system.files import read_up_to
 from bridge.system.shells import POSIX, Shell
 
-_MARKS = (
-    (codecs.BOM_UTF8, "utf-8"),
-    # In front of UTF-16, whose mark begins the same.
-    (codecs.BOM_UTF32_LE, "utf-32-le"),
-    (codecs.BOM_UTF32_BE, "utf-32-be"),
-    (codecs.BOM_UTF16_LE, "utf-16-le"),
-    (codecs.BOM_UTF16_BE, "utf-16-be"),
-)
+_UTF16_BY_MARK = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 TRUE_WORDS = ("true", "1", "yes", "on")
 FALSE_WORDS = ("false", "0", "no", "off")
@@ -50,6 +43,10 @@ _PIPE_SECONDS = 5.0
 """The time to wait for a pipe's first writer."""
 
 
+class WrongEncoding(ValueError):
+    """A file is in an encoding that is not read. The message is a clause for the user, with the remedy."""
+
+
 def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
     """Return the whole content of a file, device or pipe, or of a file in a jar (:mod:`bridge.jars`).
 
@@ -72,30 +69,50 @@ def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
     return data
 
 
-def decode_text(data: bytes) -> str:
-    """Decode UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark.
+def encoding_of(data: bytes) -> str:
+    """Return UTF-16 after its byte-order mark, and else UTF-8. Decoding with it keeps the mark, as a character.
 
     Raises:
-        ValueError: if it is not such a text. The message is a clause for the user.
+        WrongEncoding: for UTF-32, and UTF-16 without a mark. They would decode without an error, but wrongly.
+    """
+    if b"\0" in data[:2] or data.startswith(codecs.BOM_UTF32_LE):
+        raise WrongEncoding("it looks like UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8")
+    return _UTF16_BY_MARK.get(data[:2], "utf-8")
+
+
+def decode_text(data: bytes, errors: str = "strict") -> str:
+    """Decode UTF-8 with or without a byte-order mark, or UTF-16 with one, as Windows saves it.
+
+    Args:
+        errors: an error handler of :mod:`codecs`.
+
+    Raises:
+        WrongEncoding: if it is not such a text.
     """
     try:
-        return data.decode(detect_encoding(data)).removeprefix("\ufeff")
+        return data.decode(encoding_of(data), errors).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
-        raise ValueError(
+        raise WrongEncoding(
             f"it is not text in UTF-8 (byte 0x{data[error.start]:02x} at {error.start}): save it as UTF-8"
         ) from None
+
+
+def ascii_text(data: bytes) -> str:
+    """Return only the ASCII characters of a file, whatever its encoding; for formats that need no others, as PEM."""
+    return data.decode("ascii", "ignore").replace("\0", "")
 
 
 def lines(stream: BinaryIO) -> Iterator[str]:
     """Decode a pipe as :func:`decode_text` does, and yield each line as soon as it is complete.
 
-    Invalid bytes become U+FFFD. A line is cut off after :data:`MAX_TEXT_BYTES` characters.
+    A line in another encoding is yielded too; see :func:`require_decoded`. A line is cut off after
+    :data:`MAX_TEXT_BYTES` characters.
     """
     decoder: codecs.IncrementalDecoder | None = None
     text = ""
     while data := stream.readline(_MIB):
         if decoder is None:
-            decoder = codecs.getincrementaldecoder(detect_encoding(data))("replace")
+            decoder = codecs.getincrementaldecoder(_UTF16_BY_MARK.get(data[:2], "utf-8"))("replace")
         text += decoder.decode(data)
 
         *whole, text = text.removeprefix("\ufeff").split("\n")
@@ -103,6 +120,12 @@ def lines(stream: BinaryIO) -> Iterator[str]:
         text = text[: MAX_TEXT_BYTES + 1]
     if text:
         yield text
+
+
+def require_decoded(line: str) -> None:
+    """Raise :class:`WrongEncoding` for a line of :func:`lines` that was in another encoding."""
+    if "\0" in line or "\ufffd" in line:
+        raise WrongEncoding("it is not text in UTF-8: save it as UTF-8")
 
 
 _PART = re.compile(
@@ -150,20 +173,6 @@ def words(line: str, shell: Shell = POSIX) -> list[str]:
     if word:
         result.append("".join(word))
     return result
-
-
-def detect_encoding(data: bytes) -> str:
-    """Return the encoding of a text. Decoding with it keeps a byte-order mark, as the first character."""
-    for mark, name in _MARKS:
-        if data.startswith(mark):
-            return name
-
-    if b"\0" in data[:4]:
-        # ASCII in UTF-16 without a mark has a zero in every other byte.
-        if data[:1] == b"\0":
-            return "utf-16-be"
-        return "utf-16-le"
-    return "utf-8"
 
 
 def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = dict) -> Any:

@@ -7,13 +7,29 @@ from pathlib import Path
 import pytest
 
 from bridge import text
+from support.encodings import UNREAD_UNICODE, in_unread_unicode
 
 WORDS = 'p\u00e4ss "1"\r\n'
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_text_is_read_as_editors_and_shells_save_it(encoding):
     assert text.decode_text(WORDS.encode(encoding)) == WORDS
+
+
+@in_unread_unicode
+def test_other_forms_of_unicode_are_refused_with_their_remedy(encoding):
+    with pytest.raises(text.WrongEncoding, match=UNREAD_UNICODE):
+        text.decode_text(WORDS.encode(encoding))
+
+
+@in_unread_unicode
+def test_no_line_of_a_pipe_in_another_encoding_passes(encoding):
+    first, second, *_ = text.lines(io.BytesIO("a\nb\n".encode(encoding)))
+
+    for line in (first, second):
+        with pytest.raises(text.WrongEncoding):
+            text.require_decoded(line)
 
 
 def test_an_empty_file_is_an_empty_text():
@@ -53,7 +69,7 @@ def test_invalid_hexadecimal_is_refused(typed):
         text.hex_bytes(typed)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_a_pipe_is_read_line_by_line(encoding):
     stream = io.BytesIO("p\u00e4\n\n\u010a b\nlast".encode(encoding))
     assert list(text.lines(stream)) == ["p\u00e4", "", "\u010a b", "last"]
@@ -119,7 +135,7 @@ def test_pipes_and_devices_are_read_or_refused(tmp_path, monkeypatch):
             text.file_bytes(path)
 
 
-def test_json_is_read_in_any_encoding_and_with_line_breaks_in_strings():
+def test_json_is_read_in_utf_16_and_with_line_breaks_in_strings():
     assert text.json_value('{"\u00e4": "a\r\nb"}'.encode("utf-16")) == {"\u00e4": "a\r\nb"}
 
 

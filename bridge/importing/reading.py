@@ -15,7 +15,7 @@ from bridge.importing.entries import Progress, Source, Unreadable
 from bridge.importing.passwords import Passwords, WrongPassword
 from bridge.importing.recognition import JAVA_MAGIC
 from bridge.pem import blocks
-from bridge.text import MAX_FILE_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
+from bridge.text import MAX_FILE_BYTES, ascii_text, base64_bytes, file_bytes, hex_bytes
 
 _DER = bytes([SEQUENCE])  # the start of every DER file
 _PKCS12 = ("PKCS12", "PFX")  # PEM labels under which GnuTLS and others write PKCS#12
@@ -97,11 +97,12 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
         if found[0].kind in _PKCS12:
             return _read(pem.content(found[0]), default_name, passwords, progress)
         return pem.read_pem(found, default_name, passwords)
-    if b"-----BEGIN " in data:
+
+    text = ascii_text(data)
+    if "-----BEGIN " in text:
         raise Unreadable("its PEM has a BEGIN line without the END line: the file was cut off")
 
     with suppress(ValueError):
-        text = decode_text(data)
         if "<RSAKeyValue" in text:
             return pem.read_der(dotnet.from_xml(text), default_name, passwords)
         inner = base64_bytes(text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from contextlib import suppress
 
-from bridge.text import base64_bytes, decode_text, hex_bytes
+from bridge.text import ascii_text, base64_bytes, hex_bytes
 
 JKS_MAGIC = bytes.fromhex("feedfeed")
 JAVA_MAGIC = (JKS_MAGIC, bytes.fromhex("cececece"))
@@ -23,10 +23,7 @@ def is_key_file(data: bytes) -> bool:
     if _DER_START.match(data):
         return not _is_public(data)
 
-    try:
-        text = decode_text(data)
-    except ValueError:
-        text = data.decode("latin-1")
+    text = ascii_text(data)
     if _MARKS_IN_TEXT.search(text):
         return True
 

@@ -9,7 +9,9 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from pathlib import Path
 
-from bridge.text import decode_text, file_bytes
+from bridge.engine import HsmError, ReturnCode
+from bridge.quoting import printable
+from bridge.text import WrongEncoding, decode_text, file_bytes
 
 
 class Mode(IntEnum):
@@ -88,6 +90,7 @@ def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
     """Parse arguments, ``@files``, ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``.
 
     Raises:
+        HsmError: ``ARGUMENTS_BAD`` if an argument file is in a wrong encoding.
         OSError: if an argument file cannot be read.
         ValueError: if an option lacks its value.
     """
@@ -125,11 +128,11 @@ def _expand_files(arguments: Sequence[str], command: Command) -> Iterator[str]:
 
 
 def _file_text(file: Path) -> str:
-    content = file_bytes(file)
     try:
-        return decode_text(content)
-    except ValueError:
-        return os.fsdecode(content)
+        # As with the launcher, bytes that are not UTF-8 reach the JVM's options unchanged.
+        return decode_text(file_bytes(file), "surrogateescape")
+    except WrongEncoding as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{printable(file)} cannot be read: {error}.") from None
 
 
 def parse_jvm_options(arguments: Sequence[str]) -> Command:

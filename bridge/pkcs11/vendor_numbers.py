@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.pkcs11.constants import VENDOR_DEFINED
-from bridge.text import lines
+from bridge.text import ascii_text
 
 FILE = "cloudhsm_pkcs11_vendor_defs.h"
 _OURS = Path(__file__).with_name("include") / FILE
@@ -60,8 +60,7 @@ def _numbers(file: Path, _mtime: int) -> Numbers:
 
 def _parse_header(file: Path) -> dict[str, int]:
     """Return a header's definitions; their terms are numbers and names, joined with ``|`` or ``+``."""
-    with file.open("rb") as header:
-        text = "\n".join(lines(header))
+    text = ascii_text(file.read_bytes())
 
     found: dict[str, int] = {}
     for name, expression in _DEFINITION.findall(text):

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.quoting import message_line
-from bridge.text import decode_text
+from bridge.text import WrongEncoding, encoding_of
 
 _BLANKS = " \t\f"
 _NO_BREAK_SPACE = "\xa0"  # web pages and chats put it into the lines that people copy
@@ -105,8 +105,12 @@ def _essence(text: str) -> str:
 
 
 def lines_of(file: Path, content: bytes) -> Iterator[Line]:
-    """Yield the lines that are neither blank nor comments."""
-    text, is_latin_1 = _decode(content)
+    """Yield the lines that are neither blank nor comments.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for a file in UTF-32, or in UTF-16 without a byte-order mark.
+    """
+    text, is_latin_1 = _decode(file, content)
     parts: list[str] = []
     for number, written in enumerate([*re.split(r"\r\n|\r|\n", text), ""], 1):
         part = written.replace(_NO_BREAK_SPACE, " ").lstrip(_BLANKS)
@@ -124,16 +128,18 @@ def lines_of(file: Path, content: bytes) -> Iterator[Line]:
         parts = []
 
 
-def _decode(content: bytes) -> tuple[str, bool]:
+def _decode(file: Path, content: bytes) -> tuple[str, bool]:
     """Return the text, and whether it is in Latin-1, the traditional encoding of such files.
 
     Windows-1252 is read as Latin-1 too. Java does the same, so a label or a password is the one that it reads from
     the application's own properties.
     """
     try:
-        return decode_text(content), False
-    except ValueError:
+        return content.decode(encoding_of(content)).removeprefix("\ufeff"), False
+    except UnicodeDecodeError:
         return content.decode("latin-1"), True
+    except WrongEncoding as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message_line(f"{file} cannot be read: {error}.")) from None
 
 
 def unescaped(written: str) -> str:

@@ -10,7 +10,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.importing.recognition import is_key_file
 from bridge.jars import is_file, is_folder, paths_in
 from bridge.quoting import message_line
-from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
+from bridge.text import MAX_FILE_BYTES, WrongEncoding, decode_text, file_bytes
 from bridge.twin.differences import Differences
 from bridge.twin.limit import NameCounter
 from bridge.twin.nodes import Place
@@ -158,8 +158,8 @@ def _text_of(file: Path, data: bytes) -> str | None:
 
     try:
         text = decode_text(data)
-    except ValueError as error:
-        if _LIKE_JSON.search(data):
+    except WrongEncoding as error:
+        if _LIKE_JSON.search(data.replace(b"\0", b"")):
             raise _unreadable(file, str(error)) from None
         return None
 

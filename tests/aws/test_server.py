@@ -235,7 +235,8 @@ def test_invalid_policy_file_is_refused(served, auditor):
     assert "none.json" in served.refused("set-policy", "admin", auditor.with_name("none.json"))
     for content, why in (
         (b'{\n  "Statement": oops', "invalid JSON at line 2, column 16."),
-        (b"\xff\xfe\xff", "it is not UTF-8 text."),
+        (b'"\xe4"', "(byte 0xe4 at 1): save it as UTF-8."),
+        ("{}".encode("utf-32"), "it looks like UTF-32"),
         (b"[" * 100_000, "nested too deeply"),
         (b"[" * 101 + b"]" * 101, "nested too deeply"),
     ):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from support.encodings import UNREAD_UNICODE
 from support.needs import needs
 
 pytestmark = needs("mvn")
@@ -136,6 +137,14 @@ def test_a_project_that_forbids_autodetection_fails_at_the_end(junit):
 
     assert run.failures() == {}
     assert run.end.startswith("WithFile$RefusedAtStart.doesNothing: This would fail in production.")
+
+
+@ONE_RELEASE
+def test_a_file_in_utf_32_ends_the_run_before_its_first_test(junit):
+    run = junit.run("WithFile$WithoutHsm", beside={"hsmbridge.properties": "mode = fips".encode("utf-32")})
+
+    assert run.count() == 0
+    assert f"hsmbridge.properties cannot be read: {UNREAD_UNICODE}." in run.end
 
 
 @ONE_RELEASE

@@ -6,6 +6,7 @@ import pytest
 
 from bridge.jvm.java_options import parse
 from bridge.jvm.jdk import release
+from support.encodings import UNREAD_UNICODE
 from support.jdk_choice import jdks
 from support.short_lived import QUICK_START
 
@@ -30,6 +31,15 @@ def test_variable_and_argument_files_are_parsed_alike(runner, classes, tmp_path)
     (tmp_path / "program").write_text('-ea Ending "one \\\n    line\\\\\\t" "open\n@path # a comment\n\'self\'')
     preset = runner.with_variables(JDK_JAVA_OPTIONS=r'-Dgreeting="a\b #" -Xmx64m')
     preset.assert_same("-cp", "@path", "@program", "@path", cwd=tmp_path)
+
+
+def test_argument_file_in_utf_32_is_refused_with_its_remedy(runner, tmp_path):
+    (tmp_path / "program").write_text("Ending ran", "utf-32")
+
+    ran = runner.bridge("java", "@program", cwd=tmp_path)
+
+    assert f"program cannot be read: {UNREAD_UNICODE}." in ran.stderr
+    assert "Traceback" not in ran.stderr
 
 
 @pytest.mark.parametrize("arguments", [["--disable-@files", "@Main"], ["@@Main"]])

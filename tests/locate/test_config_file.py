@@ -38,6 +38,17 @@ def test_file_from_the_aws_user_guide_is_read(probe, tmp_path):
     )
 
 
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-16-le", "utf-32"])
+def test_python_and_java_name_a_wrong_encoding_alike(probe, tmp_path, encoding):
+    path = tmp_path / "cloudhsm-jce.cfg"
+    path.write_text('{"comment": "für uns"}', encoding)
+
+    with pytest.raises(HsmError, match="save it as UTF-8") as refused:
+        ConfigFile(path)
+
+    assert probe.refuses("default", kind=IO_EXCEPTION).removesuffix(".") in refused.value.message
+
+
 def test_file_that_configure_writes_is_read(probe, tmp_path):
     options = ["-a", "h1:5", "::1", "--enable-key-availability-check", "--default-retry-mode=off", "--cluster-id=c-1"]
     for option in ("hsm-ca-cert", "server-client-cert-file", "server-client-key-file", *HSM_TLS):

@@ -7,15 +7,24 @@ from support.ci_logs import COMMANDS, plain_id
 from support.jvm.probe import IO_EXCEPTION
 
 WORDS = 'p\u00e4ss "1"\r\n'
+MARKED = f"\ufeff{WORDS}"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
-def test_file_is_decoded_alike(shared_probe, encoding):
-    data = WORDS.encode(encoding)
+@pytest.mark.parametrize("data", [WORDS.encode(), *(MARKED.encode(each) for each in ("utf-8", "utf-16le", "utf-16be"))])
+def test_file_is_decoded_alike(shared_probe, data):
     assert shared_probe("decode", data.hex()) == text.decode_text(data) == WORDS
 
 
-@pytest.mark.parametrize("data", [WORDS.encode("cp1252"), b"\xef\xbb\xbf\xff", b"0\x82\x01\xff"])
+@pytest.mark.parametrize(
+    "data",
+    [
+        *(each.encode(name) for each in (WORDS, MARKED) for name in ("utf-32le", "utf-32be")),
+        *(WORDS.encode(name) for name in ("cp1252", "utf-16le", "utf-16be")),
+        b"\xff\xfea",
+        b"\xef\xbb\xbf\xff",
+        b"0\x82\x01\xff",
+    ],
+)
 def test_invalid_text_is_refused_alike(shared_probe, data):
     with pytest.raises(ValueError, match="save it as UTF-8") as refused:
         text.decode_text(data)

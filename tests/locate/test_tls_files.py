@@ -51,6 +51,8 @@ def test_files_are_read_in_common_encodings_and_layouts(probe, files):
     for names, content, encoding in (
         (["ca.crt"], ca, "utf-8-sig"),
         (["ca.crt"], ca, "utf-16"),
+        (["ca.crt"], ca, "utf-32"),
+        (["client.crt", "client.key"], key + certificate, "utf-16-be"),
         (["client.key"], key.replace("\n", "\r\n"), "utf-8-sig"),
         (["client.key"], padded, "ascii"),
         (["client.crt", "client.key"], key + certificate, "utf-8"),

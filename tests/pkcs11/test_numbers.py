@@ -7,6 +7,8 @@ import sys
 from enum import EnumType
 from pathlib import Path
 
+import pytest
+
 from bridge.pkcs11 import build, constants
 from bridge.pkcs11.vendor_numbers import FILE, numbers_in
 from support.pkcs11.module import PROGRAMS
@@ -85,9 +87,10 @@ def header(folder: Path) -> Path:
     return file
 
 
-def test_a_header_may_be_saved_by_windows(tmp_path):
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-be", "utf-32"])
+def test_a_header_may_be_in_any_encoding(tmp_path, encoding):
     file = header(tmp_path)
-    file.write_bytes(file.read_text().replace("\n", "\r\n").encode("utf-16"))
+    file.write_bytes(file.read_text().replace("\n", "\r\n").encode(encoding))
     assert numbers_in(tmp_path).sets == {7: 1, 6: 2, 5: 3}
 
 

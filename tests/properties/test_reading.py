@@ -15,6 +15,7 @@ from bridge.properties.options import Options
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import SETTINGS
 from bridge.twin.plan import plan_of
+from support.encodings import UNREAD_UNICODE, in_unread_unicode
 
 FILE = """mode = fips
 # Production
@@ -89,11 +90,18 @@ def test_a_twin_is_found_in_the_working_directory_and_then_beside_the_file(save)
     assert [each.path for each in twin] == [Path.cwd() / "both", *[Path.cwd() / "resources/beside"] * 2]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "latin-1"])
 def test_each_encoding_with_the_line_ends_of_windows(save, encoding):
     saved = read_properties(save(FILE.replace("\n", " \t\r\n"), encoding))
 
     assert meaning(saved) == meaning(read_properties(save(FILE)))
+
+
+@in_unread_unicode
+def test_another_form_of_unicode_is_named(save, encoding):
+    file = save(FILE, encoding)
+
+    assert f"{file} cannot be read: {UNREAD_UNICODE}." in refusal(file)
 
 
 @pytest.mark.parametrize(

@@ -68,7 +68,7 @@ Exiting session with sessionId: ops-0123.
 """
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n"])
 def test_a_recorded_session_is_read(tmp_path, clean, encoding, newline):
     (tmp_path / "typescript").write_text(SESSION, encoding, newline=newline)

@@ -8,6 +8,7 @@ import yaml
 from bridge.engine import HsmError
 from bridge.twin.plan import plan_of
 from support.cli.command import run
+from support.encodings import UNREAD_UNICODE, in_unread_unicode
 from twin.outputs import EC, FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from, save_files
 
 WHOLE = json.dumps(page(key("a"), key("b")), indent=2)
@@ -133,6 +134,15 @@ def test_a_folder_without_an_output_is_refused(tmp_path):
     (tmp_path / "README.md").write_text("To do")
 
     with pytest.raises(HsmError, match="none of its files is an output"):
+        plan_of([tmp_path])
+
+
+@in_unread_unicode
+def test_output_in_another_form_of_unicode_is_not_left_out(tmp_path, encoding):
+    (tmp_path / "clusters.json").write_text(json.dumps(CLUSTERS))
+    (tmp_path / "typescript").write_text(WHOLE, encoding)
+
+    with pytest.raises(HsmError, match=f"typescript cannot be read: {UNREAD_UNICODE}"):
         plan_of([tmp_path])
 
 

@@ -16,7 +16,7 @@ from bridge.aws.iam.condition_operators import (
     variable_keys,
 )
 from bridge.aws.iam.model import Policy, Statement
-from bridge.text import require_shallow
+from bridge.text import WrongEncoding, decode_text, require_shallow
 
 VERSION_WITH_VARIABLES = "2012-10-17"
 _VERSIONS = (VERSION_WITH_VARIABLES, "2008-10-17", None)
@@ -115,13 +115,13 @@ def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Policy:
 
     try:
         if isinstance(text, bytes):
-            text = text.decode(json.detect_encoding(text))
+            text = decode_text(text)
         require_shallow(text)
         policy: Policy = json.loads(text, object_pairs_hook=_unique_object)
     except json.JSONDecodeError as error:
         raise _malformed(f"invalid JSON at line {error.lineno}, column {error.colno}") from None
-    except UnicodeDecodeError:
-        raise _malformed("it is not UTF-8 text") from None
+    except WrongEncoding as error:
+        raise _malformed(str(error)) from None
     except ValueError:
         raise _malformed("its JSON has a number that is too long, or is nested too deeply") from None
 

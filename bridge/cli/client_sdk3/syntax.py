@@ -17,7 +17,7 @@ from bridge.cli.terminal.files import read, write
 from bridge.engine import HsmError
 from bridge.quoting import message_line
 from bridge.system.streams import is_terminal
-from bridge.text import decode_text, lines
+from bridge.text import WrongEncoding, decode_text, lines, require_decoded
 
 
 class Tool(Protocol):
@@ -228,10 +228,15 @@ class Terminal:
         """Return the next line.
 
         Raises:
+            CommandError: if the line is in a wrong encoding.
             Quit: at the end of the input.
         """
         click.echo(prompt, nl=False)
         for line in self._lines:
+            try:
+                require_decoded(line)
+            except WrongEncoding as error:
+                raise CommandError(f"A line of the input was skipped: {error}.") from None
             return line.rstrip("\r")
         raise Quit
 

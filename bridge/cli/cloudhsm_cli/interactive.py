@@ -18,7 +18,7 @@ from bridge.cli.terminal.output import readable_usage
 from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.system.shells import SHELL
 from bridge.system.streams import is_terminal
-from bridge.text import MAX_TEXT_BYTES, lines, words
+from bridge.text import MAX_TEXT_BYTES, lines, require_decoded, words
 
 _END = ("quit", "exit")
 
@@ -117,6 +117,5 @@ def _skip_comments(numbered: Iterator[tuple[int, str]]) -> str | None:
 def _split(text: str) -> list[str]:
     if len(text) > MAX_TEXT_BYTES:
         raise ValueError(f"it has more than {MAX_TEXT_BYTES:,} characters")
-    if "\0" in text or "\ufffd" in text:
-        raise ValueError("it is not text in UTF-8: save it as UTF-8")
+    require_decoded(text)
     return words(text, SHELL)

@@ -20,7 +20,15 @@ from bridge.quoting import printable
 from bridge.store.disk.layout import LOGIN
 from bridge.store.disk.private_files import replace_file, write_new
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
-from bridge.text import decode_text, detect_encoding, file_bytes, path_setting, setting, strip_bom_and_newline
+from bridge.text import (
+    WrongEncoding,
+    decode_text,
+    encoding_of,
+    file_bytes,
+    path_setting,
+    setting,
+    strip_bom_and_newline,
+)
 
 ADMIN_PASSWORD = "HSMBRIDGE_ADMIN_PASSWORD"  # noqa: S105 - the name of a variable
 USER = "HSM_USER"
@@ -58,9 +66,11 @@ def _load(file: Path) -> _Saved:
         return _Saved("")
 
     content = file_bytes(file)
-    encoding = detect_encoding(content)
     try:
+        encoding = encoding_of(content)
         return _Saved(content.decode(encoding, "surrogateescape"), encoding)
+    except WrongEncoding as error:
+        raise OSError(errno.EILSEQ, str(error)) from None
     except UnicodeError:
         raise OSError(errno.EILSEQ, "it is not text in UTF-8") from None
 
@@ -178,8 +188,7 @@ def first_login(home: Path | None = None) -> dict[str, str]:
     files = {}
     for name in LOGIN_VARIABLES:
         if file := path_setting(f"{name}_FILE"):
-            # A secret that `echo` made ends with a line break, which is no part of a password.
-            files[name] = strip_bom_and_newline(decode_text(read(file)))
+            files[name] = _read_secret(file)
 
     saved = read_login(home / LOGIN) if home else {}
     found = {name: files.get(name) or setting(name) or saved.get(name) for name in LOGIN_VARIABLES}
@@ -192,6 +201,14 @@ def first_login(home: Path | None = None) -> dict[str, str]:
         found[PASSWORD] = setting(PASSWORD)
 
     return {name: value for name, value in found.items() if value}
+
+
+def _read_secret(file: Path) -> str:
+    try:
+        # A secret that `echo` made ends with a line break, which is no part of a password.
+        return strip_bom_and_newline(decode_text(read(file)))
+    except WrongEncoding as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{printable(file)} cannot be read: {error}.") from None
 
 
 def disable_password(file: Path, variable: str) -> None:

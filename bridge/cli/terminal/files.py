@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import codecs
 import errno
 import os
 from contextlib import suppress
@@ -13,7 +14,10 @@ import click
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.disk.private_files import is_device, replace_file
-from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
+from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, file_bytes, hex_bytes
+
+_ADDED_BY_UNICODE = b"\0" + codecs.BOM_UTF8 + codecs.BOM_UTF16
+"""The bytes that Unicode's encodings add to a text in ASCII."""
 
 
 def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
@@ -81,9 +85,10 @@ def random_option_bytes(option: str, text: str | None, path: Path | None) -> Ran
             return RandomBytes(hex_bytes(text), f"{option} in hexadecimal digits")
 
     data = option_bytes(option, text, path)
-    if path is not None and data:
+    # `ascii_text` would drop so many of a short key's bytes that the rest could be Base64 by chance.
+    if path is not None and (digits := data.translate(None, _ADDED_BY_UNICODE)):
         with suppress(ValueError):
-            return RandomBytes(_decode_hex_or_base64(decode_text(data)), f"text in {option}-path")
+            return RandomBytes(_decode_hex_or_base64(digits.decode()), f"text in {option}-path")
     return RandomBytes(data)
 
 

@@ -75,6 +75,15 @@ def test_a_script_creates_a_user_on_each_hsm(manage):
     )
 
 
+def test_a_line_in_a_code_page_sets_no_garbled_password(pair):
+    script = f"{ADMIN}\ncreateUser CU carol pässwörd\ny\nquit\n"
+
+    result = run(pair, {}, "cloudhsm_mgmt_util", stdin=script.encode("cp1252"))
+
+    assert "A line of the input was skipped: it is not text in UTF-8: save it as UTF-8." in result.stdout
+    assert "createUser success" not in result.stdout
+
+
 def test_preco_activates_the_hsm_by_changing_its_password(tmp_path, manage):
     create_unactivated_home(tmp_path / "new")
     activate = "loginHSM PRECO admin password", "changePswd PRECO admin first-password", "y"

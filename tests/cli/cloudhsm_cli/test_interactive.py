@@ -16,6 +16,7 @@ from bridge.cluster.identifiers import cluster_identifier
 from cli.terminal.commands import commands
 from support.cli.command import ALICE, refusal, run
 from support.cli.pseudo_terminal import converse
+from support.encodings import in_unread_unicode
 from support.tampering import new_home
 from support.users import PASSWORDS
 
@@ -61,6 +62,14 @@ def test_one_session_serves_all_commands_of_a_script(home, session):
     assert "log in" in made[4]["data"]
     assert made[6]["data"]["total_key_count"] == 0
     assert session.find({}) == []
+
+
+@in_unread_unicode
+def test_script_in_another_form_of_unicode_runs_no_command(home, encoding):
+    result = run(home, {}, "interactive", stdin=f"{LOGIN}\r\nkey list\r\n".encode(encoding))
+
+    assert result.stdout == ""
+    assert "Line 1 was skipped: it is not text in UTF-8: save it as UTF-8" in result.stderr
 
 
 def test_script_may_have_a_bom_or_utf16(home):

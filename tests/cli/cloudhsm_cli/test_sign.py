@@ -112,7 +112,8 @@ def test_signature_may_be_text_but_data_is_never_decoded(cli, session, tmp_path)
     data.write_bytes(DATA * 20)
     ecdsa = f"ecdsa --hash-function sha256 --data-path {data}"
     encoded = base64.encodebytes(signature).decode()
-    for content in (signature, encoded.encode(), encoded.encode("utf-16"), f"{signature.hex(':').upper()}\n".encode()):
+    texts = [encoded.encode(encoding) for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32")]
+    for content in (signature, *texts, f"{signature.hex(':').upper()}\n".encode()):
         file.write_bytes(content)
         assert key.verifies(f"{ecdsa} --signature-path {file}")
     assert key.verifies(f"{ecdsa} --signature {signature.hex()}")

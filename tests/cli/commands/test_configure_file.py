@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from support.cli.command import ADMIN, answer, refusal, run
+from support.encodings import UNREAD_UNICODE, in_unread_unicode
 
 EVERY_OPTION = """
 -a h --hsm-ca-cert ca --server-client-cert-file cert --server-client-key-file key
@@ -114,6 +115,15 @@ def test_known_keys_are_read_in_any_letter_case(home_without_hsm, encoding):
     (home_without_hsm / "cloudhsm-jce.cfg").write_text(capitals, encoding=encoding, newline="\r\n")
     shown = answer(run(home_without_hsm, {}, "configure"))
     assert shown["config"] == {**expected["config"], "Mine": 1}
+
+
+@in_unread_unicode
+def test_another_form_of_unicode_is_named(home_without_hsm, encoding):
+    home_without_hsm.mkdir()
+    path = home_without_hsm / "cloudhsm-jce.cfg"
+    path.write_text('{"clusters": []}', encoding)
+
+    assert f"{path} cannot be read: {UNREAD_UNICODE}" in refusal(run(home_without_hsm, {}, "configure", "-a", "one"))
 
 
 def test_clusters_are_added_and_removed(home_without_hsm):

@@ -136,6 +136,7 @@ def test_key_is_read_in_any_text_encoding(importer):
     pkcs12 = serialize_key_and_certificates(b"named\0", key, None, None, BestAvailableEncryption(PASSWORD.encode()))
     forms = {
         "powershell": pem.decode().encode("utf-16"),
+        "utf32": pem.decode().encode("utf-32"),
         "variable": pem.replace(b"\n", b"\\n"),
         "json": json.dumps({"private_key": pem.decode()}).encode(),
         "code-page": b"friendlyName: caf\xe9\r\n" + pem.replace(b"\n", b"\r\n"),

@@ -5,10 +5,11 @@ import subprocess
 import pytest
 
 from bridge.cli.session.login_file import disable_password, first_login, kept_login, renew_login, unusable_lines
-from bridge.engine import Role
+from bridge.engine import HsmError, Role
 from support.cli.command import ADMIN, ALICE, Cli, process
 from support.cli.pseudo_terminal import converse
 from support.docs.messages import quoted
+from support.encodings import UNREAD_UNICODE, in_unread_unicode
 from support.ports import free_port
 
 BOM = "\ufeff"
@@ -176,6 +177,23 @@ def test_the_line_of_a_passphrase_is_named(tmp_path):
     (cli.home / "env.sh").write_text("export HSMBRIDGE_PASSPHRASE=a long passphrase\n")
 
     assert "HSMBRIDGE_PASSPHRASE in line 1" in cli.usage_error("keys")
+
+
+@in_unread_unicode
+def test_another_form_of_unicode_is_named(home, encoding):
+    (home / "env.sh").write_text(login_with(PASSWORD), encoding)
+
+    assert f"{home}/env.sh cannot be read: {UNREAD_UNICODE}" in Cli(home, {}).usage_error("keys")
+
+
+@pytest.mark.parametrize("encoding", ["latin-1", "utf-32"])
+def test_the_file_of_a_secret_in_another_encoding_is_named(tmp_path, monkeypatch, encoding):
+    file = tmp_path / "secret"
+    file.write_text("pässwörd", encoding)
+    monkeypatch.setenv("HSM_PASSWORD_FILE", str(file))
+
+    with pytest.raises(HsmError, match=f"{file} cannot be read: .*save it as UTF-8"):
+        first_login()
 
 
 def test_a_file_that_cannot_be_read_is_named(home):

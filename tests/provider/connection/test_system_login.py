@@ -7,6 +7,7 @@ import pytest
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
 from bridge.store.home.stored_counts import read_uses
+from support.encodings import UNREAD_UNICODE
 from support.jvm.runner import Runner, environment_of
 from support.transport import over_socket
 from support.users import PASSWORDS, log_in
@@ -127,6 +128,18 @@ def test_file_logs_in_as_editors_save_it(home, classes, tmp_path, encoding, firs
 
     assert lines == ["keep=mine: kept"]
     assert ("credentials-not-latin1" in {use.name for use in read_uses(home)}) == is_finding
+
+
+def test_file_in_utf_32_is_logged_with_its_remedy(home, classes, tmp_path):
+    login = f"HSM_USER = bob\nHSM_PASSWORD = {PASSWORDS['bob'].decode()}\n"
+    (tmp_path / "HsmCredentials.properties").write_text(login, "utf-32")
+    environment = environment_of(home, find_jdk())
+    del environment["HSM_USER"], environment["HSM_PASSWORD"]
+
+    ran = Runner(find_jdk(), environment).program("-cp", f"{classes}:{tmp_path}", "Login", "keep=mine")
+
+    assert "AuthenticationException" in ran.stdout
+    assert f"HsmCredentials.properties cannot be read, so it logs nobody in: {UNREAD_UNICODE}" in ran.stderr
 
 
 @pytest.mark.parametrize("line", ["HSM_PASSWORD = hidden\\uXYZW", "HSM_PASWORD = hidden"])

@@ -20,7 +20,7 @@ from bridge.cluster.login_checks import require_initialized
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.quorum import Service
 from bridge.engine.model.users import FIRST_ADMIN
-from bridge.text import base64_bytes, json_value
+from bridge.text import WrongEncoding, base64_bytes, json_value
 
 TYPE = "user-type"
 NAME = "user-name"
@@ -63,6 +63,8 @@ def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Ma
         signatures = [base64_bytes(entry["Signature"]) for entry in file["Data"]]
         by_number = {each.number: signature for each, signature in zip(servers, signatures, strict=True)}
         return file["PublicKey"].encode(), by_number
+    except WrongEncoding as error:
+        raise CommandError(f"{signed}: {error}.") from None
     except (ValueError, KeyError, TypeError, AttributeError):
         raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
 

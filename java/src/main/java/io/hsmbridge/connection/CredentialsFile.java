@@ -44,7 +44,7 @@ record CredentialsFile(Properties asSaved, Properties asLatin1) {
   }
 
   private static CredentialsFile parse(byte[] content) throws IOException {
-    Properties asSaved = load(Text.decodeOrLatin1(content));
+    Properties asSaved = load(Text.decodeProperties(content));
     if (loginNames().anyMatch(name -> asSaved.getProperty(name, "").isEmpty())) {
       throw Refusal.malfunction(new IOException("it needs both HSM_USER and HSM_PASSWORD"));
     }

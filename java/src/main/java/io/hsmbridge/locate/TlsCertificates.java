@@ -161,7 +161,7 @@ final class TlsCertificates {
     // In variables, lines are joined, or end in \n as two characters.
     String pem =
         CERTIFICATES
-            .matcher(Text.decodeOrLatin1(content).replaceAll("\\\\[rn]", "\n"))
+            .matcher(Text.ascii(content).replaceAll("\\\\[rn]", "\n"))
             .results()
             .map(
                 block ->
@@ -181,7 +181,7 @@ final class TlsCertificates {
 
   private static PrivateKey privateKey(Path file) throws IOException {
     byte[] content = read("client_key_path", file);
-    Matcher found = KEY.matcher(Text.decodeOrLatin1(content));
+    Matcher found = KEY.matcher(Text.ascii(content));
     Arrays.fill(content, (byte) 0);
     if (!found.find()) {
       throw error("client_key_path", file, "it holds no PRIVATE KEY in PEM", null);

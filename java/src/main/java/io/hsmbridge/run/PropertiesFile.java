@@ -8,7 +8,6 @@ import io.hsmbridge.text.Text;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.URL;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -132,7 +131,7 @@ public final class PropertiesFile {
   /** Returns the keys in their plain spelling, each up to its first dot. */
   static Set<String> keysIn(byte[] content) throws IOException {
     // A Windows path may look like a wrong escape, and copied lines have no-break spaces.
-    String text = decode(content).replace("\\u", "/u").replace('\u00a0', ' ');
+    String text = Text.decodeProperties(content).replace("\\u", "/u").replace('\u00a0', ' ');
     Properties lines = new Properties();
     lines.load(new StringReader(text));
 
@@ -141,13 +140,5 @@ public final class PropertiesFile {
       found.add(Spellings.plain(key.split("\\.", 2)[0]));
     }
     return found;
-  }
-
-  private static String decode(byte[] content) {
-    try {
-      return Text.decode(content);
-    } catch (IOException e) {
-      return new String(content, StandardCharsets.ISO_8859_1);
-    }
   }
 }

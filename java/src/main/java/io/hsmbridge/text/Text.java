@@ -4,12 +4,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Base64;
-import java.util.List;
-import java.util.stream.Stream;
+import java.util.HexFormat;
 
 /**
  * Reads text from files, properties and variables as people save and type it, as {@code
@@ -18,12 +17,6 @@ import java.util.stream.Stream;
 public final class Text {
 
   private static final String MARK = "\uFEFF";
-
-  /** UTF-32 comes first, because its byte-order mark begins with that of UTF-16. */
-  private static final List<Charset> CHARSETS_WITH_MARK =
-      Stream.of("UTF-8", "UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE")
-          .map(Charset::forName)
-          .toList();
 
   private static final int MAX_BYTES = 1 << 20;
 
@@ -52,8 +45,9 @@ public final class Text {
   }
 
   /**
-   * Decodes UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark; an error
-   * has a clause.
+   * Decodes UTF-8 with or without a byte-order mark, or UTF-16 with one, as Windows saves it.
+   *
+   * @throws IOException with a clause if it is not such a text
    */
   public static String decode(byte[] data) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(data);
@@ -67,29 +61,33 @@ public final class Text {
     return withoutMark(out.flip().toString());
   }
 
-  /** Decodes as {@link #decode} does, and anything else as Latin-1. */
-  public static String decodeOrLatin1(byte[] data) {
+  /**
+   * Decodes a file of properties: as {@link #decode} does, or else as Latin-1, the traditional
+   * encoding of such files.
+   *
+   * @throws IOException with a clause for UTF-32, and UTF-16 without a byte-order mark
+   */
+  public static String decodeProperties(byte[] data) throws IOException {
     try {
-      return decode(data);
-    } catch (IOException e) {
+      return withoutMark(charset(data).newDecoder().decode(ByteBuffer.wrap(data)).toString());
+    } catch (CharacterCodingException e) {
       return new String(data, StandardCharsets.ISO_8859_1);
     }
   }
 
-  private static Charset charset(byte[] data) {
-    for (Charset charset : CHARSETS_WITH_MARK) {
-      byte[] mark = MARK.getBytes(charset);
-      if (data.length >= mark.length && Arrays.equals(data, 0, mark.length, mark, 0, mark.length)) {
-        return charset;
-      }
+  /** Returns only the ASCII characters of a file, whatever its encoding; PEM needs no others. */
+  public static String ascii(byte[] data) {
+    return new String(data, StandardCharsets.ISO_8859_1).replaceAll("[^\\x01-\\x7f]", "");
+  }
+
+  private static Charset charset(byte[] data) throws IOException {
+    String start = HexFormat.of().formatHex(data, 0, Math.min(data.length, 4));
+    // These would decode without an error, but wrongly.
+    if (start.matches("(..)?00.*|fffe0000")) {
+      throw new IOException(
+          "it looks like UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8");
     }
-    // ASCII in UTF-16 without a mark has a zero in every other byte.
-    for (int i = 0; i < Math.min(data.length, 4); i++) {
-      if (data[i] == 0) {
-        return data[0] == 0 ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_16LE;
-      }
-    }
-    return StandardCharsets.UTF_8;
+    return start.matches("(fffe|feff).*") ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
   }
 
   /** Removes a leading byte-order mark. */

@@ -96,7 +96,7 @@ class JsonTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
   void readsFileWithByteOrderMark(String charset) throws IOException {
     byte[] content = "\uFEFF\"schlüssel\"".getBytes(Charset.forName(charset));
 
