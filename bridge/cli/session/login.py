@@ -24,6 +24,7 @@ from bridge.cluster import Cluster
 from bridge.cluster.login_checks import WHICH_HSM, NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.findings.strict_mode import strictness_from_env
+from bridge.engine.model.passwords import is_utf_8
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
 from bridge.locate.runs import named_run
@@ -64,7 +65,8 @@ class Credentials:
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
 
-            if self.saved_in:
+            # A password in another encoding cannot lock the account, and may be right once its file is converted.
+            if self.saved_in and is_utf_8(self.password):
                 variable = PASSWORD_VARIABLES[self.role]
                 login_file.disable_password(self.saved_in, variable)
                 variables = variable if self.role is Role.ADMIN else f"{variable} and {USER}"

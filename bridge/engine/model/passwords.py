@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import hmac
-import re
 import secrets
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
 
@@ -15,8 +13,6 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safety import semaphore
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.text import strip_bom_and_newline
-
-_SURROGATES = re.compile("[\ud800-\udfff]")
 
 _SALT_BYTES = 16
 _DIGEST_BYTES = 32
@@ -143,7 +139,7 @@ def require_password(name: str, password: bytes) -> None:
 
 
 def password_is_right(stored: PasswordHash | None, password: bytes, hasher: PasswordHasher | None = None) -> bool:
-    """Check a password and its other encodings; this takes the same time if there is no such user."""
+    """Check a password, with or without a line break; this takes the same time if there is no such user."""
     known = stored or _NOBODY
     forms = [password, *_other_forms(password)]
     matches = hasher.matches if hasher else PasswordHash.matches
@@ -152,30 +148,21 @@ def password_is_right(stored: PasswordHash | None, password: bytes, hasher: Pass
     return is_match and stored is not None
 
 
-def _other_forms(password: bytes) -> list[bytes]:
-    """Return the other valid byte strings that this password may have been set as; each costs a hash.
+def is_utf_8(password: bytes) -> bool:
+    """Return whether a password is in UTF-8, as each one that was ever set is."""
+    return password.decode(errors="ignore").encode() == password
 
-    A file or a variable may add a line break or a byte-order mark, now or when it was set. A terminal or JVM may send
-    Latin-1 or Windows-1252, or misread UTF-8 as one of them.
+
+def _other_forms(password: bytes) -> list[bytes]:
+    """Return the other form that this password may have been set as, if that is valid; it costs a hash.
+
+    A file or a variable may add a line break or a byte-order mark, now or when it was set.
     """
     text = password.decode("utf-8", "surrogateescape")
-    plain = strip_bom_and_newline(text)
-    if plain == text:
-        forms = [f"{plain}\n"]
-    else:
-        forms = [plain]
+    other = strip_bom_and_newline(text)
+    if other == text:
+        other += "\n"
 
-    if not plain.isascii():
-        given = plain.encode("utf-8", "surrogateescape")
-        for charset in ("latin-1", "cp1252"):
-            with suppress(UnicodeError):
-                forms.append(given.decode(charset))
-            with suppress(UnicodeError):
-                forms.append(plain.encode(charset).decode())
-
-    return [form.encode() for form in dict.fromkeys(forms) if form != text and _could_be_set(form)]
-
-
-def _could_be_set(password: str) -> bool:
-    """Return whether a password has a valid length, and came from UTF-8."""
-    return MIN_PASSWORD_LENGTH <= len(password) <= MAX_PASSWORD_LENGTH and not _SURROGATES.search(password)
+    if not MIN_PASSWORD_LENGTH <= len(other) <= MAX_PASSWORD_LENGTH:
+        return []
+    return [other.encode("utf-8", "surrogateescape")]

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_FAILED_LOGINS
-from bridge.engine.model.passwords import password_is_right
+from bridge.engine.model.passwords import is_utf_8, password_is_right
 from bridge.engine.model.users import Role, User, same_login
 from bridge.engine.operations.context import Context
 from bridge.engine.state.hsm import State
@@ -34,8 +34,15 @@ def authenticate(
 
     Raises:
         HsmError: ``PIN_LOCKED`` if the account was locked before this attempt, whatever the password.
-        HsmError: ``PIN_INCORRECT`` for an unknown user, a wrong password or a wrong second factor.
+        HsmError: ``PIN_INCORRECT`` for an unknown user, a wrong password or a wrong second factor. Also for a
+            password that is not in UTF-8; that is not counted, because it cannot be anyone's.
     """
+    if not is_utf_8(password):
+        raise HsmError(
+            ReturnCode.PIN_INCORRECT,
+            "The password is not text in UTF-8: save the file that has it as UTF-8, or set your terminal to UTF-8.",
+        )
+
     known = context.hsm.find_user(role, name)
     matched = _match_credentials(context, known, password, second_factor)
 

@@ -92,7 +92,7 @@ class Login(Part):
             second_factor = partial(_has_signed, digest, mfa_signature)
             known = authenticate(self._context, role, name, password, second_factor)
 
-            plain_password = strip_bom_and_newline(password.decode(errors="replace")).encode()
+            plain_password = strip_bom_and_newline(password.decode()).encode()
             if plain_password != password:
                 self._context.record_finding("odd-passwords")
 

@@ -196,6 +196,20 @@ def test_the_file_of_a_secret_in_another_encoding_is_named(tmp_path, monkeypatch
         first_login()
 
 
+def test_a_password_in_a_code_page_works_once_its_file_is_converted(home):
+    cli = Cli(home, {})
+    file = home / "env.sh"
+    cli.ok("user change-password --username alice --role crypto-user", **ADMIN, HSMBRIDGE_NEW_PASSWORD="pässwörd")
+    file.write_text(login_with("'pässwörd'"), "cp1252")
+
+    errors = cli.run("keys").stderr
+    assert "The password is not text in UTF-8: save the file that has it as UTF-8" in errors
+    assert f"The password came from {file}" in errors
+
+    file.write_text(file.read_text("cp1252"), "utf-8")
+    assert cli.run("keys").exit_code == 0
+
+
 def test_a_file_that_cannot_be_read_is_named(home):
     (home / "env.sh").write_bytes(BOM.encode("utf-16-le") + b"\0\xd8a")
 

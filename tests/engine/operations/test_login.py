@@ -176,19 +176,26 @@ def test_byte_order_mark_and_line_break_are_not_part_of_a_password(hsm, admin, e
 
 
 @pytest.mark.parametrize("password", ["pässwörd", "ÄÖÜß-àéîõ", "€uro™zeichen", "naïve “quotes”"])
-def test_password_is_accepted_in_latin_1_and_windows_1252(hsm, admin, password):
-    """It may be typed in one of these, or be UTF-8 that was misread as one of them."""
+def test_password_logs_in_only_in_the_form_in_which_it_was_set(hsm, password):
+    """A program that misreads UTF-8 as Latin-1 sets, and sends, another password."""
     right = password.encode()
-    charset = "latin-1" if all(character < "\u0100" for character in password) else "cp1252"
     misread = right.decode("latin-1").encode()
-    for stored, others in ((right, (password.encode(charset), misread)), (misread, (right,))):
+    for stored, other in ((right, misread), (misread, right)):
         set_old_password(hsm, stored)
-        for given in (stored, *others):
-            hsm.open_session().login(CU, "alice", given)
-            hsm.open_session().login(CU, "alice", given + b"\n")
-    with refused(ReturnCode.PIN_INCORRECT):
-        hsm.open_session().login(CU, "alice", password.replace("ä", "a").upper().encode())
-    assert hsm.user(CU, "alice").failures == 1
+        hsm.open_session().login(CU, "alice", stored)
+        hsm.open_session().login(CU, "alice", stored + b"\n")
+        with refused(ReturnCode.PIN_INCORRECT, "Wrong password"):
+            hsm.open_session().login(CU, "alice", other)
+
+
+@pytest.mark.parametrize("name", ["alice", "nobody"])
+def test_password_in_a_code_page_is_named_and_not_counted(hsm, name):
+    set_old_password(hsm, "pässwörd".encode())
+
+    with refused(ReturnCode.PIN_INCORRECT, "not text in UTF-8"):
+        hsm.open_session().login(CU, name, "pässwörd".encode("cp1252"))
+
+    assert hsm.user(CU, "alice").failures == 0
 
 
 @pytest.fixture

@@ -161,9 +161,9 @@ RULES = (
         name="odd-passwords",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        use="logs in with a password that has a byte-order mark or a line break, or is in Latin-1",
+        use="logs in with a password that has a byte-order mark or a line break",
         at_aws="incorrect credentials",
-        remedy="Pass only the password, in UTF-8",
+        remedy="Pass only the password",
     ),
     FindingRule(
         name="fips-triple-des",
