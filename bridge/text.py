@@ -7,6 +7,7 @@ import binascii
 import codecs
 import errno
 import json
+import math
 import os
 import re
 from collections.abc import Callable, Iterator
@@ -29,10 +30,8 @@ MAX_TEXT_BYTES = 4 * _MIB
 MAX_FILE_BYTES = 64 * _MIB
 """Bytes of a keystore, and of what is signed, verified or unwrapped."""
 
-_NUMBER = re.compile(r"-?[0-9]{1,100}(\.[0-9]{1,99})?([eE][+-]?[0-9]{1,3})?")
-"""A number in JSON; ``io.hsmbridge.json.Json`` accepts the same."""
-
 _MAX_JSON_DEPTH = 100
+"""``io.hsmbridge.json.Json`` has the same limit."""
 
 _BRACKETS = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+(?:"|\\?\Z)|[][{}]', re.DOTALL)
 """Strings, whose brackets do not count, and brackets outside them."""
@@ -204,7 +203,7 @@ def require_shallow(text: str) -> None:
 def json_brackets(text: str, start: int = 0) -> Iterator[tuple[int, int]]:
     """Yield the position of each bracket outside strings, and the number of brackets that are open after it.
 
-    Call it before a decoder, whose recursion has no limit.
+    Call it before a decoder: that accepts values so deep that Python code runs out of stack when it walks them.
 
     Raises:
         ValueError: if the brackets are nested too deep.
@@ -246,7 +245,8 @@ def _is_unterminated_string(error: json.JSONDecodeError) -> bool:
 
 
 def _number(text: str) -> str:
-    if not _NUMBER.fullmatch(text):
+    """Refuse NaN and numbers beyond a float's range, as ``io.hsmbridge.json.Json`` does; :mod:`json` accepts them."""
+    if not math.isfinite(float(text)):
         raise ValueError(f"it has a number that is invalid or too long: {text[:20]}")
     return text
 

@@ -148,7 +148,7 @@ def test_brackets_in_strings_of_json_do_not_count():
     ("saved", "why"),
     [
         (b"[NaN]", "invalid or too long: NaN"),
-        (b"1e9999", "invalid or too long"),
+        (b"1e999", "invalid or too long"),
         (b"1" * 5000, "invalid or too long"),
         (b'{\n"a" 1}', "line 2"),
         (b"\xff", "0xff"),

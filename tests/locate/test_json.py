@@ -48,6 +48,16 @@ def test_damaged_json_is_refused_or_read_as_in_python(shared_probe, value, data)
         assert str(refusal).startswith(f"{IO_EXCEPTION}: test.json, line ")  # noqa: PT017 - either outcome is right
 
 
+def test_numbers_are_limited_to_the_range_of_a_float_as_in_python(shared_probe):
+    for number in ("1e308", "1" * 309, "0." + "1" * 5000):
+        assert shared_probe("json", number) == dump(json_value(number.encode()))
+
+    for number in ("1e309", "1" * 310, "NaN", "-Infinity"):
+        shared_probe.refuses("json", number, kind=IO_EXCEPTION)
+        with pytest.raises(ValueError, match="invalid or too long"):
+            json_value(number.encode())
+
+
 def test_nesting_is_limited_to_100_levels_as_in_python(shared_probe):
     nested = "[" * 100 + "1" + "]" * 100
     assert shared_probe("json", nested) == nested

@@ -144,7 +144,8 @@ public final class Json {
       at++;
     }
     String number = text.substring(begin, at);
-    if (!number.matches("-?(0|[1-9][0-9]{0,99})(\\.[0-9]{1,99})?([eE][+-]?[0-9]{1,3})?")) {
+    if (!number.matches("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?")
+        || Double.isInfinite(Double.parseDouble(number))) {
       throw error(
           "expected an object, a list, a text in double quotes, a number, true, false or null");
     }
