@@ -23,7 +23,7 @@ _ONLY_FOR_KEYS = (
     " If only the passwords of its keys are known, give an empty one for the file, as with keytool, "
     "and theirs in HSMBRIDGE_KEY_PASSWORD."
 )
-_HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
+_HEXADECIMAL = re.compile(r"(0[xX])?[0-9a-fA-F\s:]+")
 
 
 class LockedKey(HsmError):
@@ -83,9 +83,10 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
     if data[:4] in JAVA_MAGIC:
         return _read_jks(data, passwords, progress)
 
-    if _HEXADECIMAL.fullmatch(data):
+    text = ascii_text(data)
+    if _HEXADECIMAL.fullmatch(text):
         with suppress(ValueError):
-            return _read(hex_bytes(data.decode()), default_name, passwords, progress)
+            return _read(hex_bytes(text), default_name, passwords, progress)
 
     if data[:1] == _DER:
         data = _first_value(data)
@@ -97,8 +98,6 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
         if found[0].kind in _PKCS12:
             return _read(pem.content(found[0]), default_name, passwords, progress)
         return pem.read_pem(found, default_name, passwords)
-
-    text = ascii_text(data)
     if "-----BEGIN " in text:
         raise Unreadable("its PEM has a BEGIN line without the END line: the file was cut off")
 

@@ -143,6 +143,7 @@ def test_key_is_read_in_any_text_encoding(importer):
         "with-public-key": pem + key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo),
         "secret": base64.encodebytes(plain),
         "hexadecimal": b"0x" + plain.hex().upper().encode() + b"\r\n",
+        "hexadecimal-in-utf16": plain.hex().encode("utf-16"),
         "colons": plain.hex(":", 1).encode(),
         "keystore": base64.b64encode(pkcs12),
     }
