@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterator, Sequence
 from html import escape
 
-from bridge.speed.verdicts import Row
+from benchmarks.verdicts import Row
 
 _GROUPS = {
     "Beside the JDK's tools with a PKCS#12 file": ("stock jarsigner", "stock keytool"),

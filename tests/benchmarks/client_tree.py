@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from benchmarks import pkcs11
 from benchmarks.processes import Repeater, hsmbridge, start_server
-from bridge.speed.tasks import Setup, Task, time_program, warmed_up
+from benchmarks.tasks import Setup, Task, time_program, warmed_up
 from bridge.speed.turns import Turn
 from support.cli.command import ADMIN, ALICE, clean_environment
 from support.client_trees import LOGIN, PIN

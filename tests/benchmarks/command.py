@@ -10,7 +10,8 @@ from subprocess import CalledProcessError
 
 import click
 
-from benchmarks import chart, earlier_commit
+from benchmarks import chart, earlier_commit, limit_formats
+from benchmarks.checking import EFFORT, check, confirm
 from benchmarks.limits import (
     BENCHMARKS,
     BOUND_BESIDE_A_COMMIT,
@@ -19,13 +20,11 @@ from benchmarks.limits import (
     ONLY_THIS_CHECKOUT,
     further_tests_with,
 )
+from benchmarks.tasks import Task
+from benchmarks.verdicts import Limit, Row, Verdict, time_at_most
 from bridge.cli.terminal.progress import exit_on_signals
 from bridge.engine import HsmError
-from bridge.speed import limit_formats
-from bridge.speed.checking import EFFORT, check, confirm
 from bridge.speed.measurement import Effort
-from bridge.speed.tasks import Task
-from bridge.speed.verdicts import Limit, Row, Verdict, time_at_most
 from bridge.system.resources import processor_count
 
 Benchmarks = Mapping[str, Sequence[Limit]]

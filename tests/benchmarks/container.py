@@ -6,8 +6,8 @@ import time
 from soak.containers import NAME, build_image, network, podman, start
 
 from benchmarks.processes import start_server
+from benchmarks.tasks import Setup, Task, warmed_up
 from bridge.speed.measured_hsm import NotInstalled
-from bridge.speed.tasks import Setup, Task, warmed_up
 from bridge.speed.turns import Turn
 from support.cli.command import clean_environment
 

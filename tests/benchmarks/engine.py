@@ -2,12 +2,12 @@
 
 from functools import partial
 
+from benchmarks.profiling import engine_call, openssl_call
+from benchmarks.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.server.metrics import Counters
 from bridge.speed.contenders import calls_per_second
 from bridge.speed.measured_hsm import logged_in
 from bridge.speed.operations import Case, Work
-from bridge.speed.profiling import engine_call, openssl_call
-from bridge.speed.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.speed.turns import Turn
 
 _RUNS = 20

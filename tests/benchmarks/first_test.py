@@ -7,8 +7,8 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks.processes import PROGRAMS, compiled, environment_of_tests, hsmbridge
-from bridge.speed.program_benchmarks import keytool_list
-from bridge.speed.tasks import Setup, Task, time_program, warmed_up
+from benchmarks.program_benchmarks import keytool_list
+from benchmarks.tasks import Setup, Task, time_program, warmed_up
 from bridge.speed.turns import Turn
 from runtime_builder.platforms import this_platform
 from support.jvm.runtime import JAVA, class_path

@@ -12,8 +12,8 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks.processes import PROGRAMS, Repeater, compiled, environment_of_tests
+from benchmarks.tasks import Setup, Task
 from bridge.speed.measured_hsm import NotInstalled
-from bridge.speed.tasks import Setup, Task
 from bridge.speed.turns import Turn
 from support.examples.projects import libraries
 from support.jvm.runtime import JAVA, class_path

@@ -12,11 +12,11 @@ from typing import NamedTuple
 
 from benchmarks.kms import Kms, start_kms
 from benchmarks.processes import hsmbridge
+from benchmarks.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.aws.request_filter import RATE
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.speed.measured_hsm import MeasuredHsm
-from bridge.speed.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.speed.turns import Turn
 from bridge.store import open_home
 

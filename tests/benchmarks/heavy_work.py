@@ -6,10 +6,10 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 
+from benchmarks.tasks import Setup, Task, new_hsm
 from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
 from bridge.speed.measured_hsm import P256, MeasuredHsm, daemon
-from bridge.speed.tasks import Setup, Task, new_hsm
 from bridge.speed.turns import Turn
 
 A = Attribute

@@ -27,9 +27,9 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 from benchmarks.processes import start_server
+from benchmarks.tasks import Setup, Task, warmed_up
 from bridge.aws.request_filter import RATE
 from bridge.speed.measured_hsm import NotInstalled
-from bridge.speed.tasks import Setup, Task, warmed_up
 from bridge.speed.turns import Turn
 from support.cli.command import clean_environment
 from support.paths import ROOT

@@ -14,12 +14,12 @@ from benchmarks import (
     kms,
     pkcs11,
     slow_inputs,
+    speed_limits,
     twin,
     xks,
 )
 from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, with_twin
-from bridge.speed import speed_limits
-from bridge.speed.verdicts import Limit, rate_at_least, time_at_most
+from benchmarks.verdicts import Limit, rate_at_least, time_at_most
 
 
 def further_tests_with(keys: int) -> list[Limit]:

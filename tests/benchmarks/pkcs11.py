@@ -6,10 +6,10 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks.processes import PROGRAMS, Repeater, hsmbridge
+from benchmarks.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import daemon, find_softhsm2, run_program, softhsm2_token
 from bridge.speed.operations import Case
-from bridge.speed.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.speed.turns import Turn
 from support.pkcs11 import module
 

@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from subprocess import PIPE, STDOUT
 
+from benchmarks.tasks import Setup
 from bridge.engine import HsmError, ReturnCode
 from bridge.speed.measured_hsm import run_program
-from bridge.speed.tasks import Setup
 from support.jvm.runtime import JAVA, class_path
 from support.short_lived import QUICK_START, for_tool
 

@@ -4,8 +4,8 @@ from typing import Any
 
 from provider.drivers import run_driver
 
+from benchmarks.tasks import Setup, Task
 from bridge.jvm import find_jdk
-from bridge.speed.tasks import Setup, Task
 from bridge.speed.turns import Turn
 from bridge.store import create_home
 from support.paths import TESTS

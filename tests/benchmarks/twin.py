@@ -4,7 +4,7 @@ import json
 import tempfile
 from pathlib import Path
 
-from bridge.speed.tasks import Setup, Task, time_program
+from benchmarks.tasks import Setup, Task, time_program
 from bridge.speed.turns import Turn
 from support.cli.command import clean_environment
 

@@ -16,7 +16,7 @@ from botocore.credentials import Credentials
 from httpx2 import Client
 
 from benchmarks.processes import hsmbridge, start_server
-from bridge.speed.tasks import Setup, Task, new_hsm, warmed_up
+from benchmarks.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.speed.turns import Turn
 from support.aws.xks_proxy import ENCRYPT, KEY, USES, signed, to_decrypt
 

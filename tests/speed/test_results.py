@@ -6,11 +6,12 @@ from dataclasses import dataclass, field
 from unittest.mock import ANY, Mock
 
 import pytest
+from benchmarks import profiling
 from click.testing import CliRunner
 
 from bridge.cli.commands.speed import speed
 from bridge.engine import HsmError, ReturnCode
-from bridge.speed import comparison, measurement, profiling
+from bridge.speed import comparison, measurement
 from bridge.speed.contenders import parse_rate
 from bridge.speed.measurement import Effort, Result, measure
 from bridge.speed.operations import MIB, TRANSPORTS, Case

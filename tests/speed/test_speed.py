@@ -11,20 +11,21 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from benchmarks import profiling
+from benchmarks.checking import check
+from benchmarks.operation_benchmarks import lookup
+from benchmarks.program_benchmarks import jarsigner, keytool_list, opening, time_opening
+from benchmarks.verdicts import Limit
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
-from bridge.speed import comparison, profiling
-from bridge.speed.checking import check
+from bridge.speed import comparison
 from bridge.speed.contenders import Contender, Cryptography, Jvm, OpenSsl
 from bridge.speed.measured_hsm import MeasuredHsm, daemon, logged_in, measured_hsm
 from bridge.speed.measurement import Effort, measure
-from bridge.speed.operation_benchmarks import lookup
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
-from bridge.speed.program_benchmarks import jarsigner, keytool_list, opening, time_opening
-from bridge.speed.verdicts import Limit
 from support import forking
 from support.server.daemon import descendants, is_alive
 from support.short_lived import QUICK_KEYSTORES, QUICK_START

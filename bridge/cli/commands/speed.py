@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 from click.core import ParameterSource
@@ -14,13 +14,15 @@ from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.engine import HsmError, ReturnCode
-from bridge.speed import checking, comparison, limit_formats, measurement, profiling, speed_limits
+from bridge.speed import comparison, measurement
 from bridge.speed.comparison import PEERS
 from bridge.speed.measurement import Effort, Progress
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case
 from bridge.speed.plot import check_can_plot, draw_plot
-from bridge.speed.verdicts import Limit, Row, Verdict
 from bridge.system.resources import processor_count
+
+if TYPE_CHECKING:
+    from benchmarks.verdicts import Limit, Row
 
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
 _PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
@@ -119,6 +121,10 @@ def speed(
     """
     _reject_unused_options(click.get_current_context().params)
 
+    if limits or profile:
+        from benchmarks import checking, limit_formats, profiling
+        from benchmarks.verdicts import Verdict
+
     default = checking.EFFORT if limits else Effort()
     effort = Effort(rounds or default.rounds, seconds or default.seconds)
     processes = workers or processor_count()
@@ -158,6 +164,8 @@ def speed(
 
 
 def _check_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
+    from benchmarks import checking, speed_limits
+
     def announced() -> Iterator[Limit]:
         for number, limit in enumerate(speed_limits.LIMITS):
             progress(limit.ours.name, number, len(speed_limits.LIMITS))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from functools import partial
 
+from benchmarks.tasks import Setup, Task, new_hsm
 from bridge.speed.comparison import start_contender
 from bridge.speed.contenders import Contender
 from bridge.speed.measurement import Effort, warm_up
 from bridge.speed.operations import Case
-from bridge.speed.tasks import Setup, Task, new_hsm
 from bridge.speed.turns import Turn
 
 _WARM_UP_FACTOR = 3  # A JVM compiles for a second or more, so its warm-up takes longer turns.

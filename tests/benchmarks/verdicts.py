@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from bridge.speed.tasks import Task
+from benchmarks.tasks import Task
 
 # One wrong miss among some sixty limits fails a whole run, so a miss needs more evidence.
 _RISK_OF_WRONG_MISS = 1 / 1000  # needs ten rounds or more

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from benchmarks.verdicts import Row, Verdict
 from bridge.speed.measurement import spread, time_text
-from bridge.speed.verdicts import Row, Verdict
 
 _COLUMNS = "{:<58} {:>11}  {:<26} {:>6}  {:<14} {:<14} {}"
 HEADING = _COLUMNS.format("what", "time", "against", "is", "interval", "limit", "").rstrip()

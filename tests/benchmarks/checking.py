@@ -6,11 +6,11 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
 
+from benchmarks.tasks import Setup
+from benchmarks.verdicts import Limit, Row, Verdict
 from bridge.speed.measured_hsm import NotInstalled
 from bridge.speed.measurement import Effort
-from bridge.speed.tasks import Setup
 from bridge.speed.turns import take_turns
-from bridge.speed.verdicts import Limit, Row, Verdict
 
 EFFORT = Effort(5, 0.1)  # Short turns lie close together, so the machine's speed changes little between them.
 WORKERS = 2  # Fixed, so that the figures of different machines can be compared.

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from bridge.speed.operation_benchmarks import lookup, operation
+from benchmarks.operation_benchmarks import lookup, operation
+from benchmarks.program_benchmarks import jarsigner, keytool_list, larger_jar, opening
+from benchmarks.verdicts import Limit, rate_at_least, time_at_most
 from bridge.speed.operations import MIB, Case
-from bridge.speed.program_benchmarks import jarsigner, keytool_list, larger_jar, opening
-from bridge.speed.verdicts import Limit, rate_at_least, time_at_most
 
 LIMITS = (
     time_at_most(0.75, *operation(Case("p256-sign", 32), "in-process", "softhsm2")),

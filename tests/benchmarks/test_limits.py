@@ -10,13 +10,13 @@ from itertools import chain, count, cycle, islice, repeat
 import pytest
 from click.testing import CliRunner, Result
 
+from benchmarks import speed_limits
+from benchmarks.checking import EFFORT, check
+from benchmarks.tasks import Setup, Task
+from benchmarks.verdicts import Limit, Row, Verdict, median_interval, rate_at_least, time_at_most
 from bridge.cli.commands.speed import speed
-from bridge.speed import speed_limits
-from bridge.speed.checking import EFFORT, check
 from bridge.speed.measured_hsm import find_softhsm2
-from bridge.speed.tasks import Setup, Task
 from bridge.speed.turns import Turn, take_turns
-from bridge.speed.verdicts import Limit, Row, Verdict, median_interval, rate_at_least, time_at_most
 
 
 def taking(seconds: Iterable[float], name: str = "ours") -> Task:

@@ -11,10 +11,11 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from benchmarks.processes import PROGRAMS
+from benchmarks.tasks import Setup, Task, new_hsm, time_program, warmed_up
 from bridge.jvm import find_jdk
 from bridge.jvm.class_archive import LISTED_RUNS, awaits_archive
 from bridge.speed.measured_hsm import MeasuredHsm, run_program
-from bridge.speed.tasks import Setup, Task, new_hsm, time_program, warmed_up
 from bridge.speed.turns import Turn
 
 _ENTRY = b"An entry of a jar, as long as a small class file is.\n" * 20
@@ -34,7 +35,7 @@ class Opening(NamedTuple):
 
 def time_opening(hsm: MeasuredHsm) -> Opening:
     """Open a home in a new process."""
-    output = run_program(hsm.installation.module("bridge.speed.open_home_timer"), hsm.environment)
+    output = run_program([str(hsm.installation.python), str(PROGRAMS / "open_home_timer.py")], hsm.environment)
     return Opening(**json.loads(output))
 
 
