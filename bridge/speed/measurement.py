@@ -41,8 +41,8 @@ def spread(values: Sequence[float]) -> float:
 class Effort(NamedTuple):
     """The length of a measurement: the number of rounds, and the seconds per contender in each round."""
 
-    rounds: int = 5
-    seconds: float = 1.0
+    rounds: int
+    seconds: float
 
 
 Progress = Callable[[str, int, int], None]  # current task, steps done, total steps

@@ -13,7 +13,6 @@ from bridge.speed.measurement import Effort
 from bridge.speed.turns import take_turns
 
 EFFORT = Effort(5, 0.1)  # Short turns lie close together, so the machine's speed changes little between them.
-WORKERS = 2  # Fixed, so that the figures of different machines can be compared.
 
 # An undecided limit gets this many rounds, and at least the time of this many short turns.
 _UNDECIDED_ROUNDS = 12
@@ -21,16 +20,14 @@ _UNDECIDED_TURNS = 80
 _FACTOR_FOR_LIKELY_MISS = 3
 
 
-def check(
-    limits: Iterable[Limit], effort: Effort, workers: int = WORKERS, clock: Callable[[], float] = time.monotonic
-) -> Iterator[Row]:
+def check(limits: Iterable[Limit], effort: Effort, clock: Callable[[], float] = time.monotonic) -> Iterator[Row]:
     """Yield the result for each limit, after at least ``effort.rounds`` rounds. A miss needs :func:`confirm`."""
-    with Setup(effort.seconds, workers) as setup:
+    with Setup(effort.seconds) as setup:
         for limit in limits:
             yield _measure(limit, setup, effort, clock)
 
 
-def confirm(row: Row, effort: Effort, workers: int = WORKERS) -> Row:
+def confirm(row: Row, effort: Effort) -> Row:
     """Measure a missed limit again, with new processes. Return any other result as it is.
 
     Call it at the end of a run. A JVM can be slow for all its life, and a shared machine for minutes, so the rounds of
@@ -39,7 +36,7 @@ def confirm(row: Row, effort: Effort, workers: int = WORKERS) -> Row:
     if row.verdict is not Verdict.MISSED:
         return row
 
-    (second,) = check([row.limit], effort, workers)
+    (second,) = check([row.limit], effort)
     return second
 
 

@@ -30,7 +30,7 @@ def _prepare_container(setup: Setup) -> Turn:
 
 def _prepare_server(setup: Setup) -> Turn:
     def turn() -> float:
-        with Setup(setup.seconds, setup.workers) as own:
+        with Setup(setup.seconds) as own:
             began = time.perf_counter()
             start_server(own, clean_environment(own.new_folder() / "home", {}), "aws", "--ready")
             return time.perf_counter() - began

@@ -42,7 +42,7 @@ def install(commit: str) -> Installation:
 
 
 def _setup_of(setup: Setup, installation: Installation) -> Setup:
-    return setup.enter_context(Setup(setup.seconds, setup.workers, installation))
+    return setup.enter_context(Setup(setup.seconds, installation))
 
 
 def _prepare(setup: Setup, task: Task, installation: Installation) -> Turn:

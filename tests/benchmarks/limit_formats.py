@@ -53,11 +53,6 @@ def summary(rows: Sequence[Row]) -> str:
     return "\n".join(lines)
 
 
-def table(rows: Sequence[Row]) -> str:
-    """Format results as a table with a summary."""
-    return "\n".join([HEADING, *map(line, rows), "", summary(rows)])
-
-
 def as_json(rows: Sequence[Row]) -> list[dict[str, object]]:
     """Return the results that were measured.
 

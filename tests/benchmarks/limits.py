@@ -1,4 +1,4 @@
-"""All benchmarks, with their limits. Those of ``provider`` are in bridge/speed/speed_limits.py.
+"""All benchmarks, with their limits.
 
 Set a bound about a quarter worse than the ratio on a quiet machine. Then a few rounds show that it is met, and work
 that takes half as long again misses it.
@@ -14,12 +14,14 @@ from benchmarks import (
     kms,
     pkcs11,
     slow_inputs,
-    speed_limits,
     twin,
     xks,
 )
 from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, with_twin
+from benchmarks.operation_benchmarks import lookup, operation
+from benchmarks.program_benchmarks import jarsigner, keytool_list, larger_jar, opening
 from benchmarks.verdicts import Limit, rate_at_least, time_at_most
+from bridge.speed.operations import MIB, Case
 
 
 def further_tests_with(keys: int) -> list[Limit]:
@@ -32,7 +34,29 @@ BY_DEFAULT = {
         time_at_most(1.4, engine.P256, engine.PLAIN_P256),
         time_at_most(1.25, engine.RSA, engine.PLAIN_RSA),
     ],
-    "provider": speed_limits.LIMITS,
+    "provider": [
+        time_at_most(0.75, *operation(Case("p256-sign", 32), "in-process", "softhsm2")),
+        time_at_most(0.75, *operation(Case("rsa2048-sign", 32), "in-process", "softhsm2")),
+        time_at_most(1.43, *operation(Case("p256-sign", 32), "socket", "softhsm2")),
+        time_at_most(0.8, *operation(Case("rsa2048-sign", 32), "socket", "softhsm2")),
+        time_at_most(1.3, *operation(Case("rsa2048-sign", 32), "in-process", "cryptography")),
+        rate_at_least(1.0, *operation(Case("p256-sign", 32, threads=8), "in-process", "softhsm2")),
+        rate_at_least(1.3, *operation(Case("rsa2048-sign", 32, threads=8), "in-process", "softhsm2")),
+        time_at_most(1.15, *operation(Case("aes256-gcm", 32), "in-process", "softhsm2")),
+        time_at_most(1.15, *operation(Case("aes256-gcm", 1024), "in-process", "softhsm2")),
+        time_at_most(1.05, *operation(Case("aes256-gcm", 16_000), "in-process", "softhsm2")),
+        time_at_most(1.85, *operation(Case("aes256-cbc", 64 * MIB), "in-process", "softhsm2")),
+        time_at_most(2.7, *operation(Case("aes256-ctr", 64 * MIB), "in-process", "softhsm2")),
+        time_at_most(1.1, *operation(Case("hmac-sha256", 1024), "in-process", "softhsm2")),
+        rate_at_least(0.6, *operation(Case("p256-sign", 32, threads=8), "socket", "softhsm2")),
+        rate_at_least(0.6, *operation(Case("rsa2048-sign", 32, threads=8), "socket", "openssl")),
+        time_at_most(1.65, *lookup(16_000, 100)),
+        Limit(*opening(16_000, 100), bound=5.0, in_seconds=True),
+        time_at_most(1.45, *jarsigner(1000)),
+        time_at_most(2.1, *larger_jar(5000, 1000)),
+        time_at_most(1.65, *jarsigner(10)),
+        time_at_most(2.0, *keytool_list()),
+    ],
     "pkcs11": [
         rate_at_least(0.75, *pkcs11.signing("p256-sign")),
         rate_at_least(0.52, *pkcs11.signing("p256-sign", threads=8)),

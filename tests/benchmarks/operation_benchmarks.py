@@ -12,6 +12,8 @@ from bridge.speed.operations import Case
 from bridge.speed.turns import Turn
 
 _WARM_UP_FACTOR = 3  # A JVM compiles for a second or more, so its warm-up takes longer turns.
+_WARM_UP_ROUNDS = 5
+_OPENSSL_PROCESSES = 2  # Fixed, so that the figures of different machines can be compared.
 
 
 def operation(case: Case, transport: str, peer: str) -> tuple[Task, Task]:
@@ -31,10 +33,10 @@ def lookup(many: int, few: int) -> tuple[Task, Task]:
 def _prepare(setup: Setup, case: Case, name: str, keys: int = 0) -> Turn:
     contender = setup.once(_start, name, keys)
     if contender.warms_up:
-        effort = Effort(seconds=_WARM_UP_FACTOR * setup.seconds)
+        effort = Effort(_WARM_UP_ROUNDS, _WARM_UP_FACTOR * setup.seconds)
         warm_up(partial(contender.rate, case, effort.seconds), case, effort)
     return lambda: 1 / contender.rate(case, setup.seconds)
 
 
 def _start(setup: Setup, name: str, keys: int) -> Contender:
-    return start_contender(name, setup.once(new_hsm, keys), setup.workers, setup)
+    return start_contender(name, setup.once(new_hsm, keys), _OPENSSL_PROCESSES, setup)

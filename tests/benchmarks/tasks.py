@@ -19,13 +19,12 @@ _T = TypeVar("_T")
 class Setup(ExitStack):
     """What tasks have started, until a ``with`` block ends.
 
-    ``seconds`` is the length of a turn that repeats short work. ``workers`` are the processes of ``openssl speed``.
+    ``seconds`` is the length of a turn that repeats short work.
     """
 
-    def __init__(self, seconds: float, workers: int, installation: Installation = THIS) -> None:
+    def __init__(self, seconds: float, installation: Installation = THIS) -> None:
         super().__init__()
         self.seconds = seconds
-        self.workers = workers
         self.installation = installation
         self._made: dict[Hashable, Any] = {}
 

@@ -1,22 +1,23 @@
-"""The rule for a miss, and ``hsmbridge speed --limits``, with made-up times."""
+"""The rule for a miss, and the results of ``make bench``, with made-up times."""
 
 import json
 import math
 import random
 from collections import Counter
 from collections.abc import Iterable
-from itertools import chain, count, cycle, islice, repeat
+from itertools import chain, count, cycle, repeat
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
 
-from benchmarks import speed_limits
 from benchmarks.checking import EFFORT, check
+from benchmarks.command import bench
+from benchmarks.limits import BENCHMARKS
 from benchmarks.tasks import Setup, Task
 from benchmarks.verdicts import Limit, Row, Verdict, median_interval, rate_at_least, time_at_most
-from bridge.cli.commands.speed import speed
 from bridge.speed.measured_hsm import find_softhsm2
-from bridge.speed.turns import Turn, take_turns
+from bridge.speed.turns import Turn
 
 
 def taking(seconds: Iterable[float], name: str = "ours") -> Task:
@@ -24,6 +25,11 @@ def taking(seconds: Iterable[float], name: str = "ours") -> Task:
 
 
 PEER = taking(repeat(1.0), "peer")
+
+
+@pytest.fixture(autouse=True)
+def results_in_a_temporary_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.chdir(tmp_path)
 
 
 def result_of(limit: Limit, seconds_per_round: float = 0.25) -> Row:
@@ -43,10 +49,6 @@ def noisy_verdicts(ratio: float, bound: float) -> Counter[Verdict]:
 
     limit = time_at_most(bound, taking(ratio * noise() for _ in count()), taking(noise() for _ in count()))
     return Counter(result_of(limit).verdict for _ in range(120))
-
-
-def test_each_round_begins_with_the_next_contender():
-    assert list(islice(take_turns([count().__next__] * 3), 3)) == [[0, 1, 2], [5, 3, 4], [7, 8, 6]]
 
 
 @pytest.mark.parametrize(
@@ -97,40 +99,45 @@ def test_too_noisy_comes_later_for_quick_work_and_for_a_likely_miss(seconds, sec
     assert len(row.rounds) == rounds
 
 
+def run(monkeypatch: pytest.MonkeyPatch, options: str, *chosen: Limit) -> Result:
+    monkeypatch.setitem(BENCHMARKS, "provider", chosen)
+    return CliRunner().invoke(bench, f"--benchmark provider {options}", catch_exceptions=False)
+
+
+def saved_results() -> list[dict[str, object]]:
+    return json.loads(Path("build/bench/results.json").read_text())
+
+
 def test_one_slow_start_of_a_program_is_no_miss(monkeypatch):
     starts = iter([3.0, 1.0])
     ours = Task("ours", lambda _: repeat(next(starts)).__next__)
 
-    result = run(monkeypatch, "--check --json", time_at_most(2, ours, PEER))
+    result = run(monkeypatch, "", time_at_most(2, ours, PEER))
 
-    assert [row["verdict"] for row in json.loads(result.stdout)] == ["met"]
+    assert [row["verdict"] for row in saved_results()] == ["met"]
     assert result.exit_code == 0
-
-
-def run(monkeypatch: pytest.MonkeyPatch, options: str, *limits: Limit) -> Result:
-    monkeypatch.setattr(speed_limits, "LIMITS", limits)
-    return CliRunner().invoke(speed, f"--limits {options}")
 
 
 def test_limits_share_what_they_start_with_the_options_until_the_end(monkeypatch):
     events = []
 
     def prepare(setup: Setup) -> Turn:
-        events.append((setup.seconds, setup.workers))
+        events.append(setup.seconds)
         setup.callback(events.append, "stopped")
         return lambda: 1.0
 
     limit = time_at_most(2, Task("ours", prepare), PEER)
-    run(monkeypatch, "--seconds 2 --workers 3", limit, limit)
+    run(monkeypatch, "--seconds 2", limit, limit)
 
-    assert events == [(2, 3), "stopped"]
+    assert events == [2, "stopped"]
 
 
 def test_json_has_the_result(monkeypatch):
     ours = taking([1.0, 2.0, 2.0, 2.0, 2.0, 3.0])._replace(note=lambda _: "9 MiB")
 
-    (found,) = json.loads(run(monkeypatch, "--json --rounds 6", time_at_most(4, ours, PEER)).stdout)
+    run(monkeypatch, "--rounds 6", time_at_most(4, ours, PEER))
 
+    (found,) = saved_results()
     assert found == {
         "what": "ours",
         "against": "peer, time",
@@ -151,32 +158,30 @@ def test_json_has_the_result(monkeypatch):
 @pytest.mark.parametrize(("seconds", "met"), [(0.5, True), (2.0, False)])
 def test_json_has_seconds_for_opening_a_home(monkeypatch, seconds, met):
     name = "opening a home of 16,002 keys, to the first signature"
-    (opening,) = [limit for limit in speed_limits.LIMITS if limit.ours.name == name]
+    (opening,) = [limit for limit in BENCHMARKS["provider"] if limit.ours.name == name]
     limit = opening._replace(ours=taking(repeat(seconds)), theirs=taking(repeat(0.25)), bound=5)
 
-    (found,) = json.loads(run(monkeypatch, "--json", limit).stdout)
+    run(monkeypatch, "", limit)
 
+    (found,) = saved_results()
     expected = {"against": "", "value": seconds, "limit": 1.25, "at_most": True, "met": met, "ratio": 4 * seconds}
     assert {key: found[key] for key in expected} == expected
 
 
-@pytest.mark.parametrize(
-    ("bound", "options", "verdict", "exit_code"),
-    [(2, "--check", "met", 0), (3, "", "missed", 0), (3, "--check", "missed", 1)],
-)
-def test_a_missed_limit_fails_only_with_check(bound, options, verdict, exit_code, monkeypatch):
-    result = run(monkeypatch, options, rate_at_least(bound, taking(repeat(0.5)), PEER))
+@pytest.mark.parametrize(("bound", "verdict", "exit_code"), [(2, "met", 0), (3, "missed", 1)])
+def test_a_line_shows_the_ratio_with_its_limit_and_verdict(bound, verdict, exit_code, monkeypatch):
+    result = run(monkeypatch, "", rate_at_least(bound, taking(repeat(0.5)), PEER))
 
-    line = " ".join(result.stdout.splitlines()[1].split())
-    assert line == f"ours 500.0 ms peer, rate 2.00 2.00 to 2.00 at least {bound}.00 {verdict}"
+    lines = [" ".join(line.split()) for line in result.stdout.splitlines()]
+    assert f"ours 500.0 ms peer, rate 2.00 2.00 to 2.00 at least {bound}.00 {verdict}" in lines
     assert result.exit_code == exit_code
 
 
-def test_without_softhsm2_the_command_measures_the_rest_and_fails(monkeypatch):
+def test_json_leaves_out_a_limit_whose_peer_is_missing(monkeypatch):
     monkeypatch.setenv("PATH", "")
     softhsm2 = Task("softhsm2", lambda _: find_softhsm2())
 
-    result = run(monkeypatch, "--json", time_at_most(1, PEER, softhsm2), time_at_most(1, PEER, PEER))
+    result = run(monkeypatch, "", time_at_most(1, PEER, softhsm2), time_at_most(1, PEER, PEER))
 
-    assert [row["against"] for row in json.loads(result.stdout)] == ["peer, time"]
-    assert "SoftHSM2 is missing" in str(result.exception)
+    assert [row["against"] for row in saved_results()] == ["peer, time"]
+    assert "SoftHSM2 is missing" in result.stdout

@@ -3,6 +3,7 @@
 import json
 from contextlib import nullcontext
 from dataclasses import dataclass, field
+from itertools import count, islice
 from unittest.mock import ANY, Mock
 
 import pytest
@@ -15,6 +16,7 @@ from bridge.speed import comparison, measurement
 from bridge.speed.contenders import parse_rate
 from bridge.speed.measurement import Effort, Result, measure
 from bridge.speed.operations import MIB, TRANSPORTS, Case
+from bridge.speed.turns import take_turns
 
 CASE = Case("p256-sign", 32)
 RESULT = Result(CASE, {"in-process": [100.0, 200.0, 400.0], "softhsm2": [50.0, 50.0, 800.0]}, ("openssl",))
@@ -52,6 +54,10 @@ def stub(monkeypatch: pytest.MonkeyPatch, module: object, name: str, result: obj
     return mock
 
 
+def test_each_round_begins_with_the_next_contender():
+    assert list(islice(take_turns([count().__next__] * 3), 3)) == [[0, 1, 2], [5, 3, 4], [7, 8, 6]]
+
+
 def test_contenders_warm_up_and_then_take_turns():
     log = list[str]()
     progress = Mock()
@@ -61,13 +67,13 @@ def test_contenders_warm_up_and_then_take_turns():
     ]
     assert "".join(log) == "ab" + "aaabbbb" + "abba"  # a trial, a longer warm-up for the slow one, two rounds
     progress.assert_called_once_with("p256-sign, 32 bytes, 1 thread", 0, 1)
-    assert measure([CASE], contenders[2:], Effort(), progress) == [Result(CASE, {}, ("c",))]
+    assert measure([CASE], contenders[2:], Effort(5, 1), progress) == [Result(CASE, {}, ("c",))]
 
 
 def test_a_case_that_fails_is_found_before_anything_is_measured():
     contender = Fake("a", 1)
     with pytest.raises(HsmError, match="too long"):
-        measure([CASE, Case("p256-sign", 33)], [contender], Effort(), Mock())
+        measure([CASE, Case("p256-sign", 33)], [contender], Effort(5, 1), Mock())
     assert contender.log == ["a"]
 
 
@@ -127,7 +133,7 @@ def test_missing_tools_and_folders_are_reported_before_measuring(monkeypatch):
     monkeypatch.setenv("PATH", "")
     for peer in ("softhsm2", "openssl"):
         with pytest.raises(HsmError, match="install it"):
-            comparison.compare([CASE], (), [peer], 1, Effort(), Mock())
+            comparison.compare([CASE], (), [peer], 1, Effort(5, 1), Mock())
     measured.assert_not_called()
 
 
@@ -148,9 +154,6 @@ def test_the_output_of_openssl_speed_is_parsed(output, column, rate):
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ("--check", "--check requires --limits."),
-        ("--limits p256-sign", "--limits cannot be combined with an operation."),
-        ("--limits --threads 1", "--limits cannot be combined with --threads."),
         ("--profile p256-sign --plot a.svg", "--profile cannot be combined with --plot."),
         ("--profile p256-sign --size 9", "--profile of a signature cannot be combined with --size."),
         ("--profile aes256-gcm --size 1,2", "--profile accepts only one size."),

@@ -12,10 +12,6 @@ from unittest.mock import Mock
 
 import pytest
 from benchmarks import profiling
-from benchmarks.checking import check
-from benchmarks.operation_benchmarks import lookup
-from benchmarks.program_benchmarks import jarsigner, keytool_list, opening, time_opening
-from benchmarks.verdicts import Limit
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec
 
@@ -25,7 +21,7 @@ from bridge.speed import comparison
 from bridge.speed.contenders import Contender, Cryptography, Jvm, OpenSsl
 from bridge.speed.measured_hsm import MeasuredHsm, daemon, logged_in, measured_hsm
 from bridge.speed.measurement import Effort, measure
-from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
+from bridge.speed.operations import BUFFER, OPERATIONS, TRANSPORTS, Case, buffer_sizes
 from support import forking
 from support.server.daemon import descendants, is_alive
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
@@ -166,24 +162,3 @@ def test_an_interrupt_kills_the_contenders_processes():
     with closing(Jvm("deaf", ["sleep", "601"], {"PATH": "/usr/bin:/bin"})) as jvm:
         interrupt(jvm)
         assert jvm._process.wait(PATIENCE) == -signal.SIGKILL
-
-
-def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
-    ballast = bytearray(b"m") * (150 * MIB)
-    with measured_hsm(keys=3) as hsm:
-        opened = time_opening(hsm)
-        assert opened.keys == 5
-        assert 0 < opened.seconds < PATIENCE
-        assert 10 < opened.memory < len(ballast) / MIB
-        with pytest.raises(HsmError, match="Wrong password"):
-            time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}))
-
-
-def test_each_kind_of_limit_is_measured(small_hsm, monkeypatch):
-    monkeypatch.setenv("JAVA_TOOL_OPTIONS", small_hsm.environment["JAVA_TOOL_OPTIONS"])
-    limits = [Limit(*tasks) for tasks in (jarsigner(2), keytool_list(), lookup(3, 2), opening(3, 2))]
-
-    rows = list(check(limits, ONCE))
-
-    assert [row.value > 0 for row in rows] == [True] * 4
-    assert rows[-1].note.endswith(" MiB of memory")

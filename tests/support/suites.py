@@ -34,6 +34,7 @@ FOR_RELEASE = (
     "tests/aws/cloudhsm/test_one_address.py",
     "tests/aws/console/test_browser.py",
     "tests/aws/container/test_remedies.py",
+    "tests/benchmarks/test_tasks.py",
     "tests/build/test_gradle.py",
     "tests/cli/commands/test_demo.py",
     "tests/cli/terminal/test_help_examples.py",

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 from click.core import ParameterSource
@@ -13,16 +13,12 @@ from click.core import ParameterSource
 from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.engine import HsmError, ReturnCode
 from bridge.speed import comparison, measurement
 from bridge.speed.comparison import PEERS
-from bridge.speed.measurement import Effort, Progress
+from bridge.speed.measurement import Effort
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case
 from bridge.speed.plot import check_can_plot, draw_plot
 from bridge.system.resources import processor_count
-
-if TYPE_CHECKING:
-    from benchmarks.verdicts import Limit, Row
 
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
 _PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
@@ -66,26 +62,19 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
     "--workers",
     type=click.IntRange(1, 64),
     metavar="N",
-    help="Processes of openssl speed; by default one for each core, with --limits two.",
+    help="Processes of openssl speed; by default one for each core.",
 )
-@click.option(
-    "--rounds",
-    type=click.IntRange(5, 1000),
-    metavar="N",
-    help="Number of rounds; by default 5. --limits adds rounds while a result is too noisy. "
-    "--profile splits each round into five.",
-)
+@click.option("--rounds", type=click.IntRange(5, 1000), default=5, metavar="N", help="Number of rounds; by default 5.")
 @click.option(
     "--seconds",
     type=Seconds(0.05, 600),
+    default=1.0,
     metavar="S",
-    help="Length of a round; by default 1, with --limits 0.1. openssl speed uses whole seconds.",
+    help="Length of a round; by default 1. openssl speed uses whole seconds.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.option("--plot", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", help="Draw an .svg or .png.")
 @click.option("--profile", type=click.Choice(_PROFILED), metavar="OPERATION", help="Split a call's time by layer.")
-@click.option("--limits", is_flag=True, help="Check all speed limits. This takes about three minutes.")
-@click.option("--check", is_flag=True, help="With --limits: exit with 1 if one is missed by more than the noise.")
 def speed(
     operations: tuple[str, ...],
     size: tuple[int, ...] | None,
@@ -93,13 +82,11 @@ def speed(
     transport: tuple[str, ...],
     against: tuple[str, ...],
     workers: int | None,
-    rounds: int | None,
-    seconds: float | None,
+    rounds: int,
+    seconds: float,
     as_json: bool,
     plot: Path | None,
     profile: str | None,
-    limits: bool,
-    check: bool,
 ) -> None:
     """Measure operations on a temporary HSM, and compare with alternatives.
 
@@ -117,26 +104,17 @@ def speed(
       hsmbridge speed p256-sign rsa2048-sign --threads 1,8 --against softhsm2,openssl
       hsmbridge speed aes256-gcm --size 32,16000 --transport in-process --plot gcm.svg
       hsmbridge speed --profile p256-sign
-      hsmbridge speed --limits --json
     """
     _reject_unused_options(click.get_current_context().params)
 
-    if limits or profile:
-        from benchmarks import checking, limit_formats, profiling
-        from benchmarks.verdicts import Verdict
-
-    default = checking.EFFORT if limits else Effort()
-    effort = Effort(rounds or default.rounds, seconds or default.seconds)
+    effort = Effort(rounds, seconds)
     processes = workers or processor_count()
 
-    rows: list[Row] = []
     output: object
     with exit_on_signals(), progress_line() as progress:
-        if limits:
-            rows = _check_limits(workers or checking.WORKERS, effort, progress)
-            output = limit_formats.as_json(rows)
-            text = limit_formats.table(rows)
-        elif profile:
+        if profile:
+            from benchmarks import profiling
+
             sizes = size or OPERATIONS[profile].sizes
             case = Case(profile, sizes[0])
             profiles = comparison.profile(case, transport, processes, effort, progress)
@@ -156,24 +134,6 @@ def speed(
         text = json.dumps(output, indent=2)
     click.echo(text)
 
-    for row in rows:
-        if row.verdict is Verdict.NOT_MEASURED:
-            raise HsmError(ReturnCode.FUNCTION_FAILED, row.note)
-    if check and any(row.verdict is Verdict.MISSED for row in rows):
-        click.get_current_context().exit(1)
-
-
-def _check_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
-    from benchmarks import checking, speed_limits
-
-    def announced() -> Iterator[Limit]:
-        for number, limit in enumerate(speed_limits.LIMITS):
-            progress(limit.ours.name, number, len(speed_limits.LIMITS))
-            yield limit
-
-    rows = list(checking.check(announced(), effort, workers))
-    return [checking.confirm(row, effort, workers) for row in rows]
-
 
 def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, threads: Sequence[int]) -> list[Case]:
     cases = []
@@ -188,12 +148,6 @@ def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, thre
 def _reject_unused_options(options: Mapping[str, Any]) -> None:
     profile = options["profile"]
     size = options["size"]
-    limits = options["limits"]
-
-    if options["check"] and not limits:
-        raise click.UsageError("--check requires --limits.")
-    if limits:
-        _reject_options("--limits", "operations", "size", "threads", "transport", "against", "plot", "profile")
 
     if profile:
         _reject_options("--profile", "operations", "threads", "against", "plot")
@@ -207,7 +161,7 @@ def _reject_unused_options(options: Mapping[str, Any]) -> None:
     if size and options["operations"] and all(name.endswith("-generate") for name in options["operations"]):
         raise click.UsageError("Key generation has no --size: leave it out.")
 
-    uses_workers = limits or "socket" in options["transport"] or "openssl" in options["against"]
+    uses_workers = "socket" in options["transport"] or "openssl" in options["against"]
     if options["workers"] and not uses_workers:
         raise click.UsageError("--workers are the processes of openssl speed: add --against openssl.")
 
