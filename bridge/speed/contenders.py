@@ -8,17 +8,19 @@ import subprocess
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from pathlib import Path
 from subprocess import DEVNULL, PIPE
 from typing import Protocol
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.jvm import find_jdk
-from bridge.speed.measured_hsm import MeasuredHsm, NotInstalled
+from bridge.jvm import find_jdk, jar_path
+from bridge.speed.measured_hsm import HSMBRIDGE, MeasuredHsm, NotInstalled
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case, Operation
 from bridge.system.processes import kill_with_children
 from bridge.system.streams import wait_for_pipe
 from bridge.typing_override import override
 
+SPEED_JAR = Path(__file__).with_name("speed.jar")
 _PROGRAM = "io.hsmbridge.speed.Speed"
 _EXIT_SECONDS = 10.0
 _POLL_SECONDS = 0.5  # A signal that arrives just before a blocking read is not handled until the read ends.
@@ -89,13 +91,13 @@ class Jvm(Contender):
 
 def start_in_process(hsm: MeasuredHsm) -> Jvm:
     """Start hsmbridge with the engine in the JVM's own process."""
-    command = [*hsm.installation.command, "java", "-cp", str(hsm.installation.speed_jar), _PROGRAM, "hsmbridge"]
+    command = [*HSMBRIDGE, "java", "-cp", str(SPEED_JAR), _PROGRAM, "hsmbridge"]
     return Jvm("in-process", command, hsm.environment)
 
 
 def start_plain_jvm(name: str, hsm: MeasuredHsm, *arguments: str, environment: Mapping[str, str] | None = None) -> Jvm:
     """Start a JVM without an embedded engine, and pass the arguments to the benchmark program."""
-    class_path = f"{hsm.installation.jar}{os.pathsep}{hsm.installation.speed_jar}"
+    class_path = f"{jar_path()}{os.pathsep}{SPEED_JAR}"
     command = [str(find_jdk() / "bin" / "java"), "-cp", class_path, _PROGRAM, *arguments]
     return Jvm(name, command, {**hsm.environment, **(environment or {})})
 

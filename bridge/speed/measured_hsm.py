@@ -1,4 +1,4 @@
-"""Temporary HSMs for benchmarks: hsmbridge with an optional daemon, and a SoftHSM2 token."""
+"""The temporary HSMs that are measured: hsmbridge with an optional daemon, and a SoftHSM2 token."""
 
 from __future__ import annotations
 
@@ -7,22 +7,22 @@ import os
 import secrets
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
+from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.control import stop
-from bridge.speed.installation import THIS, Installation
 from bridge.store import create_home, open_home
 from bridge.system.files import make_private_folder
 from bridge.system.temporary_files import scratch_folder
 
+HSMBRIDGE = (sys.executable, "-P", "-m", "bridge.cli")  # -P ignores a checkout in the current folder.
 _VARIABLE_PREFIXES = ("HSMBRIDGE_", "HSM_", "CLOUDHSM_")
-P256 = bytes.fromhex("06082a8648ce3d030107")  # as EC_PARAMS
 _IDLE_SECONDS = "300"  # Ends the daemon if the benchmark is killed. No round takes this long.
 
 
@@ -34,11 +34,10 @@ class NotInstalled(HsmError):
 
 
 class MeasuredHsm(NamedTuple):
-    """An HSM with a crypto user, and the installation that runs it."""
+    """An HSM with a crypto user, and the variables that log a program in."""
 
     home: Path
     environment: Mapping[str, str]
-    installation: Installation = THIS
 
     @property
     def credentials(self) -> tuple[str, bytes]:
@@ -48,7 +47,7 @@ class MeasuredHsm(NamedTuple):
 
 @contextmanager
 def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
-    """Create a temporary HSM. With ``keys``, it has the AES keys ``key-0``, ``key-1`` … and a P-256 pair ``signer``."""
+    """Create a temporary HSM. With ``keys``, it has the AES keys ``key-0``, ``key-1`` and so on."""
     with scratch_folder("hsmbridge-speed-") as folder:
         home = folder / "hsm"
         user = "speed"
@@ -80,15 +79,12 @@ def _add_keys(session: Session, count: int) -> None:
         {**aes, Attribute.VALUE: secrets.token_bytes(32), Attribute.LABEL: f"key-{number}"} for number in range(count)
     )
 
-    signer: Attributes = {Attribute.LABEL: "signer", Attribute.TOKEN: True}
-    session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, **signer}, signer)
-
 
 @contextmanager
 def daemon(hsm: MeasuredHsm) -> Iterator[None]:
     """Serve an HSM to plain JVMs."""
     try:
-        run_program([*hsm.installation.command, "serve", "--idle-exit", _IDLE_SECONDS], hsm.environment)
+        run_program([*HSMBRIDGE, "serve", "--idle-exit", _IDLE_SECONDS], hsm.environment)
         yield
     finally:
         stop(hsm.home)

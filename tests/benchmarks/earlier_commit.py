@@ -10,9 +10,9 @@ import subprocess
 import sys
 from functools import partial
 
+from benchmarks.installation import Installation
 from benchmarks.tasks import Setup, Task
 from bridge.engine import HsmError, ReturnCode
-from bridge.speed.installation import Installation
 from bridge.speed.measured_hsm import run_program
 from bridge.speed.turns import Turn
 from support.paths import ROOT

@@ -6,10 +6,11 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 
-from benchmarks.tasks import Setup, Task, new_hsm
+from benchmarks.processes import start_daemon
+from benchmarks.tasks import P256, Setup, Task, new_hsm
 from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
-from bridge.speed.measured_hsm import P256, MeasuredHsm, daemon
+from bridge.speed.measured_hsm import MeasuredHsm
 from bridge.speed.turns import Turn
 
 A = Attribute
@@ -101,7 +102,7 @@ def _times(hsm: MeasuredHsm, clients: int, work: Work) -> list[float]:
 
 def _serve(setup: Setup) -> MeasuredHsm:
     hsm = new_hsm(setup, 2000)
-    setup.enter_context(daemon(hsm))
+    start_daemon(setup, hsm)
     with closing(_client(hsm)) as session:
         session.set_attributes(_rsa(session, 3072), {A.LABEL: "rsa", A.TOKEN: True})
     return hsm

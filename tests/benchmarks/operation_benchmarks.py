@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 
+from benchmarks.processes import start_jvm
 from benchmarks.tasks import Setup, Task, new_hsm
 from bridge.speed.comparison import start_contender
 from bridge.speed.contenders import Contender
 from bridge.speed.measurement import Effort, warm_up
-from bridge.speed.operations import Case
+from bridge.speed.operations import TRANSPORTS, Case
 from bridge.speed.turns import Turn
 
 _WARM_UP_FACTOR = 3  # A JVM compiles for a second or more, so its warm-up takes longer turns.
@@ -39,4 +40,7 @@ def _prepare(setup: Setup, case: Case, name: str, keys: int = 0) -> Turn:
 
 
 def _start(setup: Setup, name: str, keys: int) -> Contender:
-    return start_contender(name, setup.once(new_hsm, keys), _OPENSSL_PROCESSES, setup)
+    hsm = setup.once(new_hsm, keys)
+    if name in TRANSPORTS:
+        return start_jvm(setup, hsm, name)
+    return start_contender(name, hsm, _OPENSSL_PROCESSES, setup)

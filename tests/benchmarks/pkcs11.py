@@ -5,10 +5,10 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 
-from benchmarks.processes import PROGRAMS, Repeater, hsmbridge
+from benchmarks.processes import PROGRAMS, Repeater, hsmbridge, start_daemon
 from benchmarks.tasks import Setup, Task, new_hsm, warmed_up
 from bridge.pkcs11 import build
-from bridge.speed.measured_hsm import daemon, find_softhsm2, run_program, softhsm2_token
+from bridge.speed.measured_hsm import find_softhsm2, run_program, softhsm2_token
 from bridge.speed.operations import Case
 from bridge.speed.turns import Turn
 from support.pkcs11 import module
@@ -38,7 +38,7 @@ def start_signer(setup: Setup, library: Path, pin: str, environment: Mapping[str
 def _with_daemon(setup: Setup) -> Repeater:
     library = setup.once(built_module)
     hsm = new_hsm(setup)
-    setup.enter_context(daemon(hsm))
+    start_daemon(setup, hsm)
     user, password = hsm.credentials
     return start_signer(setup, library, f"{user}:{password.decode()}", hsm.environment)
 

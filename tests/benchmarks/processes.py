@@ -4,16 +4,19 @@ import os
 import shlex
 import subprocess
 from collections.abc import Mapping, Sequence
+from contextlib import closing
 from pathlib import Path
 from subprocess import PIPE, STDOUT
 
 from benchmarks.tasks import Setup
 from bridge.engine import HsmError, ReturnCode
-from bridge.speed.measured_hsm import run_program
+from bridge.speed.contenders import Jvm
+from bridge.speed.measured_hsm import MeasuredHsm, run_program
 from support.jvm.runtime import JAVA, class_path
 from support.short_lived import QUICK_START, for_tool
 
 PROGRAMS = Path(__file__).with_name("programs")
+_IDLE_SECONDS = "300"  # Ends the daemon if the benchmark is killed.
 
 
 class Repeater:
@@ -45,6 +48,25 @@ def start_server(setup: Setup, environment: Mapping[str, str], verb: str, *optio
     setup.callback(hsmbridge, setup, environment, verb, "--stop")
     printed = hsmbridge(setup, environment, verb, "--listen", "127.0.0.1:0", *options)
     return dict(word.split("=", 1) for word in shlex.split(printed) if "=" in word)
+
+
+def start_daemon(setup: Setup, hsm: MeasuredHsm) -> None:
+    """Serve an HSM until the setup ends."""
+    setup.callback(hsmbridge, setup, hsm.environment, "serve", "--stop")
+    hsmbridge(setup, hsm.environment, "serve", "--idle-exit", _IDLE_SECONDS)
+
+
+def start_jvm(setup: Setup, hsm: MeasuredHsm, transport: str) -> Jvm:
+    """Run the Java program of ``hsmbridge speed`` with the provider until the setup ends."""
+    installation = setup.installation
+    if transport == "in-process":
+        java = [*installation.command, "java", "-cp", class_path(installation.speed_jar)]
+    else:
+        start_daemon(setup, hsm)
+        java = [str(JAVA), "-cp", class_path(installation.jar, installation.speed_jar)]
+
+    command = [*java, "io.hsmbridge.speed.Speed", "hsmbridge"]
+    return setup.enter_context(closing(Jvm(transport, command, hsm.environment)))
 
 
 def compiled(setup: Setup, *sources: Path, libraries: Sequence[Path] = ()) -> Path:

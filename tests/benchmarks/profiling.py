@@ -8,10 +8,10 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, NamedTuple, cast
 
+from benchmarks.tasks import P256
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.mechanisms.parameters import Gcm, Iv
 from bridge.speed.contenders import ENGINE_PREFIX, Contender, calls_per_second
-from bridge.speed.measured_hsm import P256
 from bridge.speed.measurement import Effort, Progress, warm_up
 from bridge.speed.operations import BUFFER, OPERATIONS, Case, Work, buffer_sizes, sign
 from bridge.speed.turns import Turn, take_turns

@@ -33,9 +33,9 @@ class Opening(NamedTuple):
     memory: float
 
 
-def time_opening(hsm: MeasuredHsm) -> Opening:
+def time_opening(setup: Setup, hsm: MeasuredHsm) -> Opening:
     """Open a home in a new process."""
-    output = run_program([str(hsm.installation.python), str(PROGRAMS / "open_home_timer.py")], hsm.environment)
+    output = run_program([str(setup.installation.python), str(PROGRAMS / "open_home_timer.py")], hsm.environment)
     return Opening(**json.loads(output))
 
 
@@ -47,11 +47,11 @@ def opening(many: int, few: int) -> tuple[Task, Task]:
 
 def _prepare_opening(setup: Setup, keys: int) -> Turn:
     hsm = setup.once(new_hsm, keys)
-    return lambda: time_opening(hsm).seconds
+    return lambda: time_opening(setup, hsm).seconds
 
 
 def _memory(setup: Setup, keys: int) -> str:
-    return f"{time_opening(setup.once(new_hsm, keys)).memory:.0f} MiB of memory"
+    return f"{time_opening(setup, setup.once(new_hsm, keys)).memory:.0f} MiB of memory"
 
 
 def jarsigner(entries: int) -> tuple[Task, Task]:

@@ -8,10 +8,14 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar, cast
 
-from bridge.speed.installation import THIS, Installation
-from bridge.speed.measured_hsm import MeasuredHsm, measured_hsm, run_program
+from benchmarks.installation import THIS, Installation
+from bridge.engine import Attribute, MechanismType
+from bridge.engine.keys.attributes import Attributes
+from bridge.speed.measured_hsm import MeasuredHsm, logged_in, measured_hsm, run_program
 from bridge.speed.turns import Turn
 from bridge.system.temporary_files import scratch_folder
+
+P256 = bytes.fromhex("06082a8648ce3d030107")  # as EC_PARAMS
 
 _T = TypeVar("_T")
 
@@ -56,8 +60,13 @@ class Task(NamedTuple):
 
 
 def new_hsm(setup: Setup, keys: int = 0) -> MeasuredHsm:
-    """Create an HSM for the setup's installation, as :func:`measured_hsm` does."""
-    return setup.enter_context(measured_hsm(keys))._replace(installation=setup.installation)
+    """Create an HSM as :func:`measured_hsm` does. With ``keys``, it also has the P-256 pair ``signer``."""
+    hsm = setup.enter_context(measured_hsm(keys))
+    if keys:
+        signer: Attributes = {Attribute.LABEL: "signer", Attribute.TOKEN: True}
+        with logged_in(hsm) as session:
+            session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, **signer}, signer)
+    return hsm
 
 
 def time_program(command: Sequence[str], environment: Mapping[str, str]) -> float:

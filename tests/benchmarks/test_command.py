@@ -8,9 +8,9 @@ from click.testing import CliRunner, Result
 
 from benchmarks import earlier_commit, kms, limits
 from benchmarks.command import bench
+from benchmarks.installation import THIS, Installation
 from benchmarks.tasks import Task
 from benchmarks.verdicts import time_at_most
-from bridge.speed.installation import THIS, Installation
 
 
 def taking(seconds: float, name: str) -> Task:

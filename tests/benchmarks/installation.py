@@ -6,7 +6,9 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+import bridge
 from bridge.jvm import jar_path
+from bridge.speed.contenders import SPEED_JAR
 
 
 class Installation(NamedTuple):
@@ -32,7 +34,7 @@ class Installation(NamedTuple):
     @property
     def speed_jar(self) -> Path:
         """The jar of the program that measures providers."""
-        return self.package / "speed" / "speed.jar"
+        return self.package / "speed" / SPEED_JAR.name
 
 
-THIS = Installation(Path(sys.executable), Path(__file__).parents[1])
+THIS = Installation(Path(sys.executable), Path(bridge.__file__).parent)
