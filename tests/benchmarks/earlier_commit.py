@@ -1,7 +1,8 @@
 """An earlier commit as the peer of any task.
 
-It has its own Python packages, jars, module and runtime, which stay in build/earlier. Most homes are made by this
-checkout, so the commit must be able to open them.
+It has its own Python packages, jars, module and runtime, which stay in build/earlier. Parts of different releases
+refuse each other, so a task must take every program from ``setup.installation``. Most homes are made by this checkout,
+so the commit must be able to open them.
 """
 
 import os

@@ -1,10 +1,11 @@
-"""The tasks of the benchmark ``provider``, each measured for a moment."""
+"""Real tasks, each measured for a moment, also with another installation."""
 
 import shutil
 
 import pytest
 
 from benchmarks.checking import check
+from benchmarks.heavy_work import slowest_signature
 from benchmarks.installation import THIS, Installation
 from benchmarks.operation_benchmarks import lookup, operation
 from benchmarks.program_benchmarks import jarsigner, keytool_list, opening, time_opening
@@ -79,3 +80,11 @@ def test_an_installation_starts_and_stops_its_own_daemon(other_installation):
 
     assert "bridge.cli serve --idle-exit" in start
     assert "bridge.cli serve --stop" in stop
+
+
+def test_heavy_work_uses_the_client_of_the_daemons_installation(other_installation):
+    ours, _ = slowest_signature("4 are refused")
+
+    _start, clients, _stop = run_once(ours, other_installation)
+
+    assert clients.endswith("heavy_clients.py")
