@@ -46,7 +46,7 @@ MYPY_FOR_WINDOWS := --platform win32 --cache-dir .mypy_cache/win32 --follow-impo
 export PYTHONDONTWRITEBYTECODE :=
 
 .PHONY: ready tools demo test test-all test-programs test-builds test-junit test-socket test-other-jdk coverage \
-	soak mutants wycheproof bench repository packages check-packages image lint format update-locks clean
+	soak mutants wycheproof bench profile repository packages check-packages image lint format update-locks clean
 
 ready: .venv/.ready
 	@$(BIN)/python java/build_jar.py
@@ -109,6 +109,9 @@ wycheproof: ready
 
 bench: .venv/.tools ready
 	@PYTHONPATH=tests:java/runtime $(BIN)/python -P -m benchmarks $(addprefix --benchmark=,$(BENCH)) $(BENCH_ARGS)
+
+profile: .venv/.tools ready
+	@PYTHONPATH=tests:java/runtime $(BIN)/python -P -m benchmarks.profile_command $(PROFILE_ARGS)
 
 # A Maven repository in dist/maven, with the runtime of this machine, or those of PLATFORMS: all, or a list.
 repository: .venv/.gradle

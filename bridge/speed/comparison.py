@@ -1,18 +1,14 @@
-"""Start the contenders, and compare or profile them."""
+"""Start the contenders, and compare them."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from typing import TYPE_CHECKING
 
 from bridge.speed.contenders import Contender, Cryptography, OpenSsl, start_in_process, start_plain_jvm
-from bridge.speed.measured_hsm import MeasuredHsm, daemon, logged_in, measured_hsm, softhsm2_token
+from bridge.speed.measured_hsm import MeasuredHsm, daemon, measured_hsm, softhsm2_token
 from bridge.speed.measurement import Effort, Progress, Result, measure
 from bridge.speed.operations import Case
-
-if TYPE_CHECKING:
-    from benchmarks.profiling import Profile
 
 PEERS = ("softhsm2", "jdk", "openssl", "cryptography")
 
@@ -65,11 +61,3 @@ def compare(
         with measured_hsm(keys) as hsm, running_contenders(hsm, transports, peers, workers) as contenders:
             results += measure(group, list(contenders.values()), effort, progress)
     return results
-
-
-def profile(case: Case, transports: Sequence[str], workers: int, effort: Effort, progress: Progress) -> list[Profile]:
-    """Measure an operation layer by layer."""
-    from benchmarks.profiling import profile_layers
-
-    with measured_hsm() as hsm, running_contenders(hsm, transports, (), workers) as jvms, logged_in(hsm) as session:
-        return profile_layers(case, session, list(jvms.values()), effort, progress)

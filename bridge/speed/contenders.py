@@ -24,7 +24,6 @@ SPEED_JAR = Path(__file__).with_name("speed.jar")
 _PROGRAM = "io.hsmbridge.speed.Speed"
 _EXIT_SECONDS = 10.0
 _POLL_SECONDS = 0.5  # A signal that arrives just before a blocking read is not handled until the read ends.
-ENGINE_PREFIX = "engine:"  # An operation with this prefix bypasses JCA.
 
 
 class Contender(Protocol):
@@ -76,8 +75,7 @@ class Jvm(Contender):
         count, _, nanoseconds = answer.partition(" ")
         if not count.isdigit():
             reason = answer.removeprefix("! ") or "its process ended; see standard error for the reason"
-            operation = case.operation.removeprefix(ENGINE_PREFIX)
-            raise HsmError(ReturnCode.FUNCTION_FAILED, f"{self.name} cannot do {operation}: {reason}")
+            raise HsmError(ReturnCode.FUNCTION_FAILED, f"{self.name} cannot do {case.operation}: {reason}")
         return int(count) / int(nanoseconds) * 1e9
 
     def close(self) -> None:

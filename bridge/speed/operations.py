@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 
 from cryptography.hazmat.primitives import hashes, hmac
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
-from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
 from cryptography.hazmat.primitives.ciphers import Cipher
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.ciphers.algorithms import AES
@@ -25,24 +24,16 @@ TRANSPORTS = ("in-process", "socket")  # The ways from Java to the engine, and t
 Work = Callable[[], object]
 
 
-def _new_key(algorithm: str, *, prehashed: bool = False) -> tuple[Any, tuple[object, ...]]:
-    """Return a private key, and the arguments that follow the data in ``sign`` and ``verify``."""
+def _new_key(algorithm: str) -> tuple[Any, tuple[object, ...]]:
+    """Return a P-256 (``EC``) or RSA-2048 key, and the arguments that follow the data in ``sign`` and ``verify``."""
     digest = hashes.SHA256()
     if algorithm == "EC":
-        ec_key = ec.generate_private_key(ec.SECP256R1())
-        if prehashed:
-            return ec_key, (ec.ECDSA(Prehashed(digest)),)
-        return ec_key, (ec.ECDSA(digest),)
-
-    rsa_key = rsa.generate_private_key(65537, 2048)
-    if prehashed:
-        return rsa_key, (padding.PKCS1v15(), NoDigestInfo())
-    return rsa_key, (padding.PKCS1v15(), digest)
+        return ec.generate_private_key(ec.SECP256R1()), (ec.ECDSA(digest),)
+    return rsa.generate_private_key(65537, 2048), (padding.PKCS1v15(), digest)
 
 
-def sign(algorithm: str, size: int, *, prehashed: bool = False) -> Work:
-    """Sign with SHA-256 and P-256 (``EC``) or RSA-2048. Prehashed data is a digest or, for RSA, a DigestInfo."""
-    key, scheme = _new_key(algorithm, prehashed=prehashed)
+def _sign(algorithm: str, size: int) -> Work:
+    key, scheme = _new_key(algorithm)
     return partial(key.sign, bytes(size), *scheme)
 
 
@@ -99,7 +90,6 @@ class Operation(NamedTuple):
     openssl: tuple[str, ...] = ()  # the arguments of `openssl speed`, if it has the algorithm
     openssl_column: int = 0  # the column of its output for a key pair
     software: Callable[[int], Work] | None = None
-    profiled: bool = False  # whether --profile supports it
 
 
 OPERATIONS = {
@@ -107,8 +97,7 @@ OPERATIONS = {
         "SHA256withECDSA, P-256",
         sizes=(32,),
         openssl=("ecdsap256",),
-        software=partial(sign, "EC"),
-        profiled=True,
+        software=partial(_sign, "EC"),
     ),
     "p256-verify": Operation(
         "the same, verified",
@@ -121,8 +110,7 @@ OPERATIONS = {
         "SHA256withRSA, 2048 bits",
         sizes=(32,),
         openssl=("rsa2048",),
-        software=partial(sign, "RSA"),
-        profiled=True,
+        software=partial(_sign, "RSA"),
     ),
     "rsa2048-verify": Operation(
         "the same, verified",
@@ -136,28 +124,24 @@ OPERATIONS = {
         sizes=(32, 1024, 16_000),
         openssl=("-evp", "aes-256-gcm"),
         software=_gcm,
-        profiled=True,
     ),
     "aes256-cbc": Operation(
         "AES/CBC/PKCS5Padding, a stream of 64 KiB buffers",
         sizes=(64 * MIB,),
         openssl=("-evp", "aes-256-cbc"),
         software=partial(_stream, CBC),
-        profiled=True,
     ),
     "aes256-ctr": Operation(
         "AES/CTR/NoPadding, a stream of 64 KiB buffers",
         sizes=(64 * MIB,),
         openssl=("-evp", "aes-256-ctr"),
         software=partial(_stream, CTR),
-        profiled=True,
     ),
     "hmac-sha256": Operation(
         "HmacSHA256, one doFinal",
         sizes=(1024,),
         openssl=("-hmac", "sha256"),
         software=_hmac,
-        profiled=True,
     ),
     "p256-generate": Operation("a P-256 key pair generated, and destroyed where the provider can", (0,)),
     "rsa2048-generate": Operation("an RSA key pair of 2048 bits generated, and destroyed where the provider can", (0,)),

@@ -56,16 +56,16 @@ def start_daemon(setup: Setup, hsm: MeasuredHsm) -> None:
     hsmbridge(setup, hsm.environment, "serve", "--idle-exit", _IDLE_SECONDS)
 
 
-def start_jvm(setup: Setup, hsm: MeasuredHsm, transport: str) -> Jvm:
-    """Run the Java program of ``hsmbridge speed`` with the provider until the setup ends."""
+def start_jvm(setup: Setup, hsm: MeasuredHsm, transport: str, main_class: str = "Speed", *classes: Path) -> Jvm:
+    """Run a class of ``io.hsmbridge.speed`` with the provider until the setup ends."""
     installation = setup.installation
     if transport == "in-process":
-        java = [*installation.command, "java", "-cp", class_path(installation.speed_jar)]
+        java = [*installation.command, "java", "-cp", class_path(installation.speed_jar, *classes)]
     else:
         start_daemon(setup, hsm)
-        java = [str(JAVA), "-cp", class_path(installation.jar, installation.speed_jar)]
+        java = [str(JAVA), "-cp", class_path(installation.jar, installation.speed_jar, *classes)]
 
-    command = [*java, "io.hsmbridge.speed.Speed", "hsmbridge"]
+    command = [*java, f"io.hsmbridge.speed.{main_class}", "hsmbridge"]
     return setup.enter_context(closing(Jvm(transport, command, hsm.environment)))
 
 

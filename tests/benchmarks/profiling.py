@@ -1,4 +1,4 @@
-"""``--profile``: split the time of a call into layers, by measuring it with one more layer each time."""
+"""Split the time of a call into layers, by measuring it with one more layer each time."""
 
 from __future__ import annotations
 
@@ -8,16 +8,28 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, NamedTuple, cast
 
-from benchmarks.tasks import P256
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
+from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
+
+from benchmarks.processes import PROGRAMS, start_jvm
+from benchmarks.tasks import P256, Setup, new_hsm
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.mechanisms.parameters import Gcm, Iv
-from bridge.speed.contenders import ENGINE_PREFIX, Contender, calls_per_second
+from bridge.speed.contenders import Contender, calls_per_second
+from bridge.speed.measured_hsm import MeasuredHsm, logged_in
 from bridge.speed.measurement import Effort, Progress, warm_up
-from bridge.speed.operations import BUFFER, OPERATIONS, Case, Work, buffer_sizes, sign
+from bridge.speed.operations import BUFFER, OPERATIONS, Case, Work, buffer_sizes
 from bridge.speed.turns import Turn, take_turns
+from support.short_lived import compile_java
 
-# Java computes the digest, so the layers below it sign a digest (32 bytes) or a DigestInfo (51 bytes).
-_PREHASHED = {"p256-sign": ("EC", 32), "rsa2048-sign": ("RSA", 51)}
+PROFILED = ("p256-sign", "rsa2048-sign", "aes256-gcm", "aes256-cbc", "aes256-ctr", "hmac-sha256")
+
+# Java computes the digest, so the layers below it sign a digest or, for RSA, a DigestInfo.
+_DIGEST = bytes(32)
+_DIGEST_INFO = bytes(51)
+
+_ENGINE_PREFIX = "engine:"  # With this prefix, programs/Layers.java runs an operation without JCA.
 _STREAMS = {"aes256-cbc": MechanismType.AES_CBC, "aes256-ctr": MechanismType.AES_CTR}
 _TURNS_PER_ROUND = 5  # Within a second, the machine's speed varies by more than the time of a layer.
 
@@ -32,6 +44,22 @@ class Profile(NamedTuple):
     microseconds: tuple[float, ...]
 
 
+def profile(case: Case, transports: Sequence[str], effort: Effort, progress: Progress) -> list[Profile]:
+    """Measure an operation layer by layer, on a temporary HSM."""
+    with Setup(effort.seconds) as setup:
+        hsm = new_hsm(setup)
+        jvms = start_jvms(setup, hsm, transports)
+        with logged_in(hsm) as session:
+            return profile_layers(case, session, jvms, effort, progress)
+
+
+def start_jvms(setup: Setup, hsm: MeasuredHsm, transports: Sequence[str]) -> list[Contender]:
+    """Start a JVM for each transport, which can also call the engine without JCA."""
+    sources = [PROGRAMS / "Layers.java", PROGRAMS / "EngineOperations.java"]
+    classes = compile_java(sources, setup.new_folder(), libraries=[setup.installation.speed_jar])
+    return [start_jvm(setup, hsm, transport, "Layers", classes) for transport in transports]
+
+
 def profile_layers(
     case: Case, session: Session, jvms: Sequence[Contender], effort: Effort, progress: Progress
 ) -> list[Profile]:
@@ -43,7 +71,7 @@ def profile_layers(
     }
 
     for jvm in jvms:
-        for name, operation in ((f"{jvm.name} engine", f"{ENGINE_PREFIX}{case.operation}"), (jvm.name, case.operation)):
+        for name, operation in ((f"{jvm.name} engine", _ENGINE_PREFIX + case.operation), (jvm.name, case.operation)):
             turns[name] = partial(jvm.rate, Case(operation, case.size), effort.seconds)
             warm_up(turns[name], case, effort)
 
@@ -69,8 +97,12 @@ def _layer_times(times: dict[str, list[float]], transport: str) -> tuple[float, 
 
 def openssl_call(case: Case) -> Work:
     """Return the call of ``cryptography`` that the engine needs for a case."""
-    if case.operation in _PREHASHED:
-        return sign(*_PREHASHED[case.operation], prehashed=True)
+    if case.operation == "p256-sign":
+        ec_key = ec.generate_private_key(ec.SECP256R1())
+        return partial(ec_key.sign, _DIGEST, ec.ECDSA(Prehashed(hashes.SHA256())))
+    if case.operation == "rsa2048-sign":
+        rsa_key = rsa.generate_private_key(65537, 2048)
+        return partial(rsa_key.sign, _DIGEST_INFO, padding.PKCS1v15(), NoDigestInfo())
     return cast("Callable[[int], Work]", OPERATIONS[case.operation].software)(case.size)
 
 
@@ -78,10 +110,10 @@ def engine_call(case: Case, session: Session) -> Work:
     """Generate a key, and return the call of the session that Java makes for a case."""
     if case.operation == "p256-sign":
         _, key = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {})
-        return partial(session.sign, key, MechanismType.ECDSA, bytes(32))
+        return partial(session.sign, key, MechanismType.ECDSA, _DIGEST)
     if case.operation == "rsa2048-sign":
         _, key = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}, {})
-        return partial(session.sign, key, MechanismType.RSA_PKCS, bytes(51))
+        return partial(session.sign, key, MechanismType.RSA_PKCS, _DIGEST_INFO)
     if case.operation == "hmac-sha256":
         key = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {Attribute.VALUE_LEN: 32})
         return partial(session.sign, key, MechanismType.SHA256_HMAC, bytes(case.size))

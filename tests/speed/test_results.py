@@ -7,7 +7,6 @@ from itertools import count, islice
 from unittest.mock import ANY, Mock
 
 import pytest
-from benchmarks import profiling
 from click.testing import CliRunner
 
 from bridge.cli.commands.speed import speed
@@ -104,17 +103,6 @@ def test_the_table_shows_medians_spreads_and_ratios():
     assert "640 MiB" in lines[8]
 
 
-def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch):
-    times = {"OpenSSL": [27, 54, 27], "engine": [31, 58, 90], "socket engine": [80, 107, 80], "socket": [85, 112, 9]}
-    profile = stub(
-        monkeypatch, comparison, "profile", [profiling.Profile("socket", profiling._layer_times(times, "socket"))]
-    )
-    lines = run("--profile aes256-gcm --size 64 --seconds 0.5 --transport socket --workers 3").splitlines()
-    profile.assert_called_once_with(Case("aes256-gcm", 64), ("socket",), 3, Effort(5, 0.5), ANY)
-    shown = [" ".join(line.partition(" µs")[0].split()) for line in lines[2:]]
-    assert shown == ["Java 5.0", "border 49.0", "engine 4.0", "OpenSSL 27.0", "in all 85.0"]
-
-
 @pytest.mark.parametrize(("name", "magic"), [("speed.svg", b"<svg"), ("speed.png", b"\x89PNG")])
 @pytest.mark.programs
 def test_a_plot_is_a_picture(tmp_path, name, magic, monkeypatch):
@@ -154,10 +142,6 @@ def test_the_output_of_openssl_speed_is_parsed(output, column, rate):
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ("--profile p256-sign --plot a.svg", "--profile cannot be combined with --plot."),
-        ("--profile p256-sign --size 9", "--profile of a signature cannot be combined with --size."),
-        ("--profile aes256-gcm --size 1,2", "--profile accepts only one size."),
-        ("--profile aes256-cbc --size 100", "--profile aes256-cbc needs whole blocks"),
         ("p256-generate aes256-generate --size 9", "Key generation has no --size"),
         ("--workers 2 --transport in-process", "--workers are the processes of openssl speed"),
         ("--rounds 4", "4 is not in the range 5<=x<=1000."),

@@ -11,7 +11,6 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from benchmarks import profiling
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec
 
@@ -19,7 +18,7 @@ from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
 from bridge.speed import comparison
 from bridge.speed.contenders import Contender, Cryptography, Jvm, OpenSsl
-from bridge.speed.measured_hsm import MeasuredHsm, daemon, logged_in, measured_hsm
+from bridge.speed.measured_hsm import MeasuredHsm, daemon, measured_hsm
 from bridge.speed.measurement import Effort, measure
 from bridge.speed.operations import BUFFER, OPERATIONS, TRANSPORTS, Case, buffer_sizes
 from support import forking
@@ -88,23 +87,6 @@ def test_the_verify_benchmark_really_verifies(monkeypatch):
     monkeypatch.setattr(ec, "generate_private_key", lambda _: forger)
     with pytest.raises(InvalidSignature):
         Cryptography().rate(Case("p256-verify", 32), 0)
-
-
-@pytest.mark.parametrize("operation", [name for name, row in OPERATIONS.items() if row.profiled])
-def test_a_profile_has_all_layers(small_hsm, contenders, operation):
-    case = Case(operation, 64)
-    with logged_in(small_hsm) as session:
-        profiles = profiling.profile_layers(case, session, [contenders[name] for name in TRANSPORTS], ONCE, Mock())
-    for transport in TRANSPORTS:
-        layers = profiling.as_json(case, profiles)["profile"][transport]
-        assert list(layers) == ["OpenSSL", "engine", "border", "Java"]
-        assert any(layers.values())
-
-
-def test_a_profile_starts_its_own_contenders():
-    (profile,) = comparison.profile(Case("aes256-gcm", 64), ["in-process"], 1, ONCE, Mock())
-    assert profile.transport == "in-process"
-    assert len(profile.microseconds) == 4
 
 
 def test_a_jvm_that_runs_out_of_memory_reports_it(contenders):

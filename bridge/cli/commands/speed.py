@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any
 
 import click
-from click.core import ParameterSource
 
 from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
@@ -21,10 +19,8 @@ from bridge.speed.plot import check_can_plot, draw_plot
 from bridge.system.resources import processor_count
 
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
-_PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
 _SIZE = click.IntRange(1, 1 << 30)
 _NO_SIZES = (0,)  # of an operation to which --size does not apply
-_BLOCK = 16
 
 
 def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...]]:
@@ -74,7 +70,6 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.option("--plot", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", help="Draw an .svg or .png.")
-@click.option("--profile", type=click.Choice(_PROFILED), metavar="OPERATION", help="Split a call's time by layer.")
 def speed(
     operations: tuple[str, ...],
     size: tuple[int, ...] | None,
@@ -86,7 +81,6 @@ def speed(
     seconds: float,
     as_json: bool,
     plot: Path | None,
-    profile: str | None,
 ) -> None:
     """Measure operations on a temporary HSM, and compare with alternatives.
 
@@ -103,36 +97,25 @@ def speed(
       hsmbridge speed
       hsmbridge speed p256-sign rsa2048-sign --threads 1,8 --against softhsm2,openssl
       hsmbridge speed aes256-gcm --size 32,16000 --transport in-process --plot gcm.svg
-      hsmbridge speed --profile p256-sign
     """
-    _reject_unused_options(click.get_current_context().params)
+    if size and operations and all(OPERATIONS[name].sizes == _NO_SIZES for name in operations):
+        raise click.UsageError("Key generation has no --size: leave it out.")
+    if workers and "socket" not in transport and "openssl" not in against:
+        raise click.UsageError("--workers are the processes of openssl speed: add --against openssl.")
+    if plot:
+        check_can_plot(plot)
 
-    effort = Effort(rounds, seconds)
+    cases = _cases(operations or _DEFAULT_OPERATIONS, size, threads)
     processes = workers or processor_count()
-
-    output: object
     with exit_on_signals(), progress_line() as progress:
-        if profile:
-            from benchmarks import profiling
-
-            sizes = size or OPERATIONS[profile].sizes
-            case = Case(profile, sizes[0])
-            profiles = comparison.profile(case, transport, processes, effort, progress)
-            output = profiling.as_json(case, profiles)
-            text = profiling.table(case, profiles)
-        else:
-            if plot:
-                check_can_plot(plot)
-            cases = _cases(operations or _DEFAULT_OPERATIONS, size, threads)
-            results = comparison.compare(cases, transport, against, processes, effort, progress)
-            if plot:
-                draw_plot(results, plot)
-            output = measurement.as_json(results)
-            text = measurement.table(results)
+        results = comparison.compare(cases, transport, against, processes, Effort(rounds, seconds), progress)
+        if plot:
+            draw_plot(results, plot)
 
     if as_json:
-        text = json.dumps(output, indent=2)
-    click.echo(text)
+        click.echo(json.dumps(measurement.as_json(results), indent=2))
+    else:
+        click.echo(measurement.table(results))
 
 
 def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, threads: Sequence[int]) -> list[Case]:
@@ -143,33 +126,3 @@ def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, thre
             sizes = chosen_sizes
         cases += [Case(name, size, count) for size in sizes for count in threads]
     return cases
-
-
-def _reject_unused_options(options: Mapping[str, Any]) -> None:
-    profile = options["profile"]
-    size = options["size"]
-
-    if profile:
-        _reject_options("--profile", "operations", "threads", "against", "plot")
-    if profile and profile.endswith("-sign"):
-        _reject_options("--profile of a signature", "size")
-    if profile and size and len(size) > 1:
-        raise click.UsageError("--profile accepts only one size.")
-    if profile == "aes256-cbc" and size and size[0] % _BLOCK:
-        raise click.UsageError(f"--profile aes256-cbc needs whole blocks: --size must be a multiple of {_BLOCK}.")
-
-    if size and options["operations"] and all(name.endswith("-generate") for name in options["operations"]):
-        raise click.UsageError("Key generation has no --size: leave it out.")
-
-    uses_workers = "socket" in options["transport"] or "openssl" in options["against"]
-    if options["workers"] and not uses_workers:
-        raise click.UsageError("--workers are the processes of openssl speed: add --against openssl.")
-
-
-def _reject_options(job: str, *parameters: str) -> None:
-    context = click.get_current_context()
-    for name in parameters:
-        if context.get_parameter_source(name) is ParameterSource.COMMANDLINE and context.params[name]:
-            if name == "operations":
-                raise click.UsageError(f"{job} cannot be combined with an operation.")
-            raise click.UsageError(f"{job} cannot be combined with --{name}.")

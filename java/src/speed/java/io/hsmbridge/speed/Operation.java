@@ -4,4 +4,10 @@ package io.hsmbridge.speed;
 @FunctionalInterface
 interface Operation {
   void run() throws Exception;
+
+  /** Prepares the operation of a name, for data of a size. */
+  @FunctionalInterface
+  interface Factory {
+    Operation create(String name, int size) throws Exception;
+  }
 }

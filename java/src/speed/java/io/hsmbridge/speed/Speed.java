@@ -1,6 +1,7 @@
 package io.hsmbridge.speed;
 
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,12 +17,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Measures one JCE provider: {@code hsmbridge}, {@code jdk}, or {@code softhsm2} with SunPKCS11's
  * configuration file. Each input line is a batch: operation, size, threads, milliseconds. The
- * response is the count and the nanoseconds, or an exclamation mark and an error. An operation with
- * the prefix {@code engine:} calls the engine without JCA.
+ * response is the count and the nanoseconds, or an exclamation mark and an error.
  */
 public final class Speed {
-
-  private static final String ENGINE = "engine:";
 
   /**
    * Long-lived threads, as in a server, so that a provider sets up its per-thread state only once.
@@ -30,27 +28,30 @@ public final class Speed {
       new ThreadPoolExecutor(
           0, Integer.MAX_VALUE, Long.MAX_VALUE, TimeUnit.NANOSECONDS, new SynchronousQueue<>());
 
-  private static final EngineOperations ENGINE_OPERATIONS = new EngineOperations();
-
   private Speed() {}
 
   /** Runs batches until standard input ends. */
   public static void main(String[] args) throws Exception {
     Contender contender = Contender.create(args[0], args.length > 1 ? args[1] : null);
+    runBatches((name, size) -> JcaOperations.create(name, contender, size));
+  }
+
+  /** Answers each line of standard input, and then ends the JVM. */
+  static void runBatches(Operation.Factory factory) throws IOException {
     BufferedReader batches =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = batches.readLine(); line != null; line = batches.readLine()) {
-      System.out.println(runBatch(contender, line.split(" ")));
+      System.out.println(runBatch(factory, line.split(" ")));
       System.out.flush();
     }
     System.exit(0);
   }
 
-  private static String runBatch(Contender contender, String[] batch) {
+  private static String runBatch(Operation.Factory factory, String[] batch) {
     try {
       List<Operation> operations = new ArrayList<>();
       for (int i = 0; i < Integer.parseInt(batch[2]); i++) {
-        operations.add(create(contender, batch[0], Integer.parseInt(batch[1])));
+        operations.add(factory.create(batch[0], Integer.parseInt(batch[1])));
       }
       return run(operations, Long.parseLong(batch[3]));
     } catch (ExecutionException e) {
@@ -84,13 +85,5 @@ public final class Speed {
 
   private static String formatError(Throwable cause) {
     return ("! " + cause).replace('\n', ' ');
-  }
-
-  private static Operation create(Contender contender, String operation, int size)
-      throws Exception {
-    if (operation.startsWith(ENGINE)) {
-      return ENGINE_OPERATIONS.create(operation.substring(ENGINE.length()), size);
-    }
-    return JcaOperations.create(operation, contender, size);
   }
 }
