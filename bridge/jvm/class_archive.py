@@ -105,11 +105,6 @@ def archive_for(tool: str, jdk: Path, options: Sequence[str]) -> ClassArchive | 
     return ClassArchive(jdk, folder)
 
 
-def awaits_archive(cache: Path) -> bool:
-    """Return whether an archive in a cache has been begun, and is not there."""
-    return any(not mark.with_name(ARCHIVE).exists() for mark in cache.glob("classes/*/*.tried"))
-
-
 def _fingerprint(jdk: Path) -> str:
     """Return a name that changes with the JDK and the jars."""
     digest = hashlib.sha256()

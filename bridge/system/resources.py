@@ -73,25 +73,6 @@ def allow_open_files(count: int) -> None:
             resource.setrlimit(resource.RLIMIT_NOFILE, (count, hard))
 
 
-def peak_memory_bytes() -> int:
-    """Return the most memory that this process has had at a time."""
-    if sys.platform == "win32":
-        import win32api
-        import win32process
-
-        peak = win32process.GetProcessMemoryInfo(win32api.GetCurrentProcess())["PeakWorkingSetSize"]
-    elif sys.platform == "linux":
-        # On Linux ru_maxrss includes the parent's memory, through fork and exec.
-        with open("/proc/self/status", encoding="ascii") as status:
-            (kib,) = [line.split()[1] for line in status if line.startswith("VmHWM:")]
-        peak = int(kib) * 1024
-    elif sys.platform == "darwin":  # it counts bytes, and the others KiB
-        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    else:
-        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
-    return int(peak)
-
-
 def use_one_heap() -> None:
     """Make all threads share one heap: each extra heap takes 64 MB of addresses, and malloc_trim(3) skips its top."""
     if _IS_GLIBC:

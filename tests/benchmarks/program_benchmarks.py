@@ -14,7 +14,7 @@ from typing import NamedTuple
 from benchmarks.processes import PROGRAMS
 from benchmarks.tasks import Setup, Task, new_hsm, time_program, warmed_up
 from bridge.jvm import find_jdk
-from bridge.jvm.class_archive import LISTED_RUNS, awaits_archive
+from bridge.jvm.class_archive import ARCHIVE, LISTED_RUNS
 from bridge.speed.measured_hsm import MeasuredHsm, run_program
 from bridge.speed.turns import Turn
 
@@ -101,7 +101,7 @@ def _prepare_tool(setup: Setup, store_type: str, tool: str, *arguments: str) -> 
 def _wait_for_archive(cache: Path) -> None:
     """Wait for the class archive that a tool's first runs have begun in the background."""
     end = time.monotonic() + _ARCHIVE_SECONDS
-    while awaits_archive(cache):
+    while any(not mark.with_name(ARCHIVE).exists() for mark in cache.glob("classes/*/*.tried")):
         if time.monotonic() > end:
             print(f"hsmbridge: No class archive after {_ARCHIVE_SECONDS} s; measuring without it.", file=sys.stderr)
             return

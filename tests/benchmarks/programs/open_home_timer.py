@@ -8,7 +8,13 @@ import time
 
 from bridge.engine import Attribute, MechanismType, ObjectClass, Role
 from bridge.store import default_home, open_home
-from bridge.system.resources import peak_memory_bytes
+
+
+def _peak_mebibytes() -> float:
+    """Read the peak from /proc, because ru_maxrss includes the parent's memory through fork and exec."""
+    with open("/proc/self/status", encoding="ascii") as status:
+        (kib,) = [line.split()[1] for line in status if line.startswith("VmHWM:")]
+    return int(kib) / 1024
 
 
 def main() -> None:
@@ -20,7 +26,7 @@ def main() -> None:
     session.sign(key, MechanismType.ECDSA, bytes(32))
     seconds = time.perf_counter() - began
 
-    print(json.dumps({"seconds": seconds, "keys": len(session.find({})), "memory": peak_memory_bytes() / 2**20}))
+    print(json.dumps({"seconds": seconds, "keys": len(session.find({})), "memory": _peak_mebibytes()}))
 
 
 if __name__ == "__main__":
