@@ -143,7 +143,7 @@ def test_the_output_of_openssl_speed_is_parsed(output, column, rate):
     ("arguments", "message"),
     [
         ("p256-generate aes256-generate --size 9", "Key generation has no --size"),
-        ("--workers 2 --transport in-process", "--workers are the processes of openssl speed"),
+        ("--workers 2", "--workers are the processes of openssl speed"),
         ("--rounds 4", "4 is not in the range 5<=x<=1000."),
         ("--against luna", "'luna' is not one of"),
         ("--threads 0", "0 is not in the range"),

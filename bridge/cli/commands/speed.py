@@ -100,7 +100,7 @@ def speed(
     """
     if size and operations and all(OPERATIONS[name].sizes == _NO_SIZES for name in operations):
         raise click.UsageError("Key generation has no --size: leave it out.")
-    if workers and "socket" not in transport and "openssl" not in against:
+    if workers and "openssl" not in against:
         raise click.UsageError("--workers are the processes of openssl speed: add --against openssl.")
     if plot:
         check_can_plot(plot)
