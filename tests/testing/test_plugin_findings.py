@@ -172,6 +172,21 @@ def test_doubt(cloudhsm):
     cloudhsm.session.record_finding("hkdf")
 """
 
+USES = """
+import pytest
+
+
+@pytest.mark.cloudhsm(fail_on="never")
+def test_uses(cloudhsm):
+    cloudhsm.session.record_finding("hkdf")
+    reported = cloudhsm.report()["uses"]
+    assert "hkdf" in [name for name, *_ in reported]
+    assert cloudhsm.uses() == reported
+
+    cloudhsm.close()
+    assert cloudhsm.uses() == reported
+"""
+
 
 def problems(file):
     """Return the elements for failures and errors in a file of --junitxml, by the name of their test."""
@@ -325,6 +340,12 @@ def test_a_skipped_subtest_hides_no_finding(machine, tmp_path):
 def test_closing_the_hsm_hides_no_finding(machine, tmp_path):
     tests = f"{DOUBT}    cloudhsm.close()\n    cloudhsm.close()"
     assert failed_tests(machine, tmp_path, tests) == ["test_doubt"]
+
+
+def test_uses_returns_the_observations_as_the_report_has_them(machine, tmp_path):
+    output = run(machine, tmp_path, USES)
+
+    assert " 1 passed in " in output, output
 
 
 def test_a_finding_is_not_the_failure_that_xfail_expects(machine, tmp_path):
