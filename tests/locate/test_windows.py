@@ -78,21 +78,6 @@ def test_home_is_in_the_local_application_data(probe, tmp_path):
     assert probe.refuses("default").endswith(f"the port in {home}/engine.port: no such file")
 
 
-@pytest.mark.parametrize("entry", ["hsm.db", "cloudhsm-jce.cfg", "clusters"])
-def test_home_of_earlier_jars_is_used_until_the_new_one_leads_to_an_hsm(probe, tmp_path, entry):
-    earlier = tmp_path / ".local/share/hsmbridge"
-    earlier.mkdir(parents=True)
-    assert probe("home") == str(earlier)
-
-    new = tmp_path / "AppData/Local/hsmbridge"
-    new.mkdir(parents=True)
-    (new / "history").touch()
-    assert probe("home") == str(earlier)
-
-    (new / entry).touch()
-    assert probe("home") == str(new)
-
-
 @pytest.mark.parametrize("word", [r"C:\Users\jo\hsm", r"C:\Jo's HSM", "$jo\u2019s", "C:\\J\xf6rg", "--home", ""])
 def test_words_are_quoted_for_powershell_as_in_python(probe, word):
     assert probe("forShell", word) == POWERSHELL.quote(word)

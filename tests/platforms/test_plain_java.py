@@ -100,17 +100,3 @@ def test_a_user_is_known_whose_domain_is_named_wrongly_as_over_ssh(home, folder,
     *java, program = java_command("Aliases")
 
     assert run(*java, f"-Djava.io.tmpdir={folder / 'missing'}", program).stdout == "[]\n"
-
-
-@pytest.mark.windows
-def test_the_configuration_is_read_where_earlier_jars_had_it(folder, monkeypatch):
-    monkeypatch.delenv("HSMBRIDGE_HOME")
-    file = folder / "user/.local/share/hsmbridge/cloudhsm-jce.cfg"
-    file.parent.mkdir(parents=True)
-    file.write_text("no JSON")
-    default_home().mkdir()
-    (default_home() / "history").touch()
-
-    message = run(*java_command("Aliases"), exit_code=1).stderr
-
-    assert str(file.relative_to(folder)) in message

@@ -22,17 +22,7 @@ record Home(Path folder) {
       return new Home(Variables.HOME.path());
     }
 
-    Home usual = in(dataFolder());
-    if (SystemText.isWindows() && usual.isUnused()) {
-      // Jars up to 0.5.0 had the configuration for a server in the same place as on Linux.
-      Home earlier = in(userFolder() + "/" + Rules.get("home.data"));
-      return Files.exists(earlier.folder) ? earlier : usual;
-    }
-    return usual;
-  }
-
-  private static Home in(String data) throws IOException {
-    return new Home(absolute("The home folder", data + "/" + Rules.get("home.name")));
+    return new Home(absolute("The home folder", dataFolder() + "/" + Rules.get("home.name")));
   }
 
   private static String dataFolder() {
@@ -83,11 +73,6 @@ record Home(Path folder) {
   /** Returns whether the folder has no HSM yet, as far as this user can see. */
   boolean isEmpty() {
     return Files.notExists(file("database"));
-  }
-
-  /** Returns whether nothing in the folder leads to an HSM. */
-  private boolean isUnused() {
-    return isEmpty() && Files.notExists(file("java_config")) && Files.notExists(file("clusters"));
   }
 
   /** Returns the homes of the clusters in this one, by identifier. */
