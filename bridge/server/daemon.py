@@ -181,7 +181,7 @@ class Daemon:
         )
 
     def _write_record(self, pid: int, restarts: int) -> None:
-        running = {"pid": pid, "listen": self.tls_addresses(), "workers": [os.getpid()], "restarts": restarts}
+        running = {"pid": pid, "listen": self.tls_addresses(), "worker": os.getpid(), "restarts": restarts}
         try:
             self.lock.write_record(self._facts | running)
         except OSError as error:

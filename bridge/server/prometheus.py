@@ -39,8 +39,6 @@ def _families(status: Status) -> Iterator[core.Metric]:
         yield core.GaugeMetricFamily("hsmbridge_start_time_seconds", "When it was started.", started.timestamp())
 
     facts = status.facts
-    if "workers" in facts:
-        yield core.GaugeMetricFamily("hsmbridge_workers", "Worker processes.", value=len(facts["workers"]))
     if "restarts" in facts:
         yield core.CounterMetricFamily("hsmbridge_worker_restarts", "Workers replaced.", value=facts["restarts"])
 

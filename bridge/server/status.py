@@ -35,7 +35,7 @@ _RECORD_TYPES: Mapping[str, type] = {
     "socket": str,
     "port": int,
     "listen": list,
-    "workers": list,
+    "worker": int,
     "started": str,
     "restarts": int,
     "on-demand": bool,

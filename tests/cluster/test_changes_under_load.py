@@ -32,7 +32,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def daemon(pristine_home: Path) -> Iterator[Daemon]:
-    with running(pristine_home, "--workers", "2") as daemon:
+    with running(pristine_home) as daemon:
         yield daemon
 
 

@@ -30,7 +30,7 @@ class Region:
 
     def __init__(self, home: Path) -> None:
         self.home = home
-        self.daemon = Daemon(home, "--workers", "1", "--listen", "127.0.0.1:0")
+        self.daemon = Daemon(home, "--listen", "127.0.0.1:0")
 
     def run_command(self, *arguments: str | Path, environment: Mapping[str, str] = ALICE) -> Any:
         return answer(run(self.home, {**environment, **SEALED}, *arguments))

@@ -109,7 +109,7 @@ def test_without_fork_there_is_one_process_and_a_port(like_windows, home):
 
     facts = record(home)
 
-    assert facts["workers"] == [facts["pid"]]
+    assert facts["worker"] == facts["pid"]
     assert "socket" not in facts
     assert facts["on-demand"]
 

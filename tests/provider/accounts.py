@@ -68,7 +68,7 @@ def load_store(provider: Any, content: bytes | None = None, password: str | None
 def daemon_if_needed(home: Path, **environment: str) -> Iterator[None]:
     """Serve a home with variables in the environment, if the tests go through a daemon."""
     if over_socket():
-        with serving(Daemon(home, "--workers", "1", **environment)):
+        with serving(Daemon(home, **environment)):
             yield
     else:
         yield

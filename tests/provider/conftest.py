@@ -81,7 +81,7 @@ def listening(home: Path, clusters: Mapping[str, Path]) -> Iterator[tuple[tuple[
         made = run(home, {}, "certs", *arguments)
         assert made.exit_code == 0, made.output
     names = os.pathsep.join(f"{identifier}={folder}" for identifier, folder in clusters.items())
-    daemon = Daemon(home, "--workers", "2", "--listen", "127.0.0.1:0", **{VARIABLE: names})
+    daemon = Daemon(home, "--listen", "127.0.0.1:0", **{VARIABLE: names})
     with serving(daemon):
         host, _, port = daemon.facts()["listen"][0].rpartition(":")
         files = {"CERT": home / "client" / "client.crt", "KEY": home / "client" / "client.key"}

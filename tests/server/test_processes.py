@@ -28,8 +28,8 @@ from support.waiting import PATIENCE, until
 pytestmark = pytest.mark.programs
 
 
-def test_there_are_two_processes_whatever_workers_is(pristine_home):
-    with running(pristine_home, "--workers", "3") as daemon:
+def test_there_are_two_processes(pristine_home):
+    with running(pristine_home) as daemon:
         assert daemon.pids() == [daemon.facts()["pid"], daemon.server()]
         assert daemon.facts()["socket"] == str(daemon.socket)
 
@@ -165,7 +165,7 @@ def test_a_users_daemon_replaces_one_started_on_demand(pristine_home):
             assert "Replacing the daemon that a program has started" in ran.stderr
         facts = daemon.facts()
         assert facts["pid"] != first
-        assert len(facts["workers"]) == len(facts["listen"]) == 1
+        assert len(facts["listen"]) == 1
         for arguments, code in (("--on-demand",), 0), ((), 1):
             assert process(home, {}, "serve", *arguments).returncode == code
             assert daemon.facts()["pid"] == facts["pid"]

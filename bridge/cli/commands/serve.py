@@ -57,7 +57,6 @@ def listen_address(text: str) -> Address:
 @hsm_options
 @strict_options
 @click.option("--foreground", is_flag=True, help="Run in the foreground and log to standard error.")
-@click.option("--workers", type=click.IntRange(1, 64), metavar="N", help="Has no effect: one process uses all cores.")
 @click.option(
     "--listen",
     type=listen_address,
@@ -78,7 +77,6 @@ def listen_address(text: str) -> Address:
 @click.option("--stop", is_flag=True, help="Stop the daemon, after it has answered the current requests.")
 def serve(
     foreground: bool,
-    workers: int | None,
     listen: tuple[Address, ...],
     idle_exit: float | None,
     timeout: float,

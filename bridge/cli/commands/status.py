@@ -233,9 +233,8 @@ def _text_lines(daemon: Status) -> Iterator[str]:
         yield _row("local port", f"127.0.0.1:{facts['port']}, for programs that cannot use a socket in this home")
     yield _row("TLS", ", ".join(facts.get("listen") or ["not listening"]))
 
-    workers = facts.get("workers", [])
-    pids = ", ".join(map(str, workers))
-    yield _row("workers", f"{len(workers)} (pids {pids}), {facts.get('restarts', 0)} replaced")
+    if "worker" in facts:
+        yield _row("worker", f"pid {facts['worker']}, replaced {facts.get('restarts', 0)} times")
     if daemon.counters:
         yield from _counter_lines(daemon.counters)
 

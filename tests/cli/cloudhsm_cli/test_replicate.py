@@ -125,7 +125,7 @@ def test_daemon_resolves_the_cluster_names(cli, tmp_path):
         both = clusters(one=one, two=Path(shutil.move(tmp_path / "clone", tmp_path / "two")))
         remote = Cli(tmp_path / "none", {**ALICE, **ADMIN, "HSMBRIDGE_ENDPOINT": f"unix:{one / 'engine.sock'}"})
         assert "engine.sock" in remote.refused(KEY)
-        with serving(Daemon(one, "--workers", "1", **both)):
+        with serving(Daemon(one, **both)):
             copy = remote.ok(KEY)["key"]
             assert cli.ok("key list --verbose --cluster-id two", **both)["matched_keys"] == [copy]
             assert "same home" in remote.refused(KEY.replace("two", "one"))

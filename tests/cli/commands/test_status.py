@@ -81,7 +81,7 @@ def test_text_has_the_daemon_and_its_counters(daemon):
     text = status_text(daemon.home, RUNNING)
     assert f"The daemon of {daemon.home} runs (pid {daemon.facts()['pid']})." in text
     assert f"version      {__version__}, mode non-fips" in text
-    assert f"workers      1 (pids {daemon.server()}), 0 replaced" in text
+    assert f"worker       pid {daemon.server()}, replaced 0 times" in text
     assert "TLS          not listening" in text
     assert " 0 refused, 0 malformed" in text
     row = next(line.split() for line in text.splitlines() if line.split()[:1] == ["random"])
@@ -111,7 +111,6 @@ def test_prometheus_format_has_the_counters(daemon):
         text = status_text(daemon.home, RUNNING, "--prometheus")
     found = samples(text)
     assert found["hsmbridge_up", ()] == 1
-    assert found["hsmbridge_workers", ()] == 1
     assert found["hsmbridge_worker_restarts_total", ()] == 0
     # Alice's, and that of the command.
     assert found["hsmbridge_connections", ()] >= 1
@@ -202,7 +201,7 @@ def test_suspended_daemon_is_reported_as_not_answering(pristine_home):
             assert "runs, but does not answer" in status_text(daemon.home, NOT_ANSWERING, "--timeout", "0.1")
             found = samples(status_text(daemon.home, NOT_ANSWERING, "--prometheus", "--timeout", "0.1"))
             assert found["hsmbridge_up", ()] == 0
-            assert found["hsmbridge_workers", ()] == 1
+            assert found["hsmbridge_worker_restarts_total", ()] == 0
         finally:
             for pid in stopped:
                 os.kill(pid, signal.SIGCONT)
@@ -219,7 +218,7 @@ def test_damaged_status_files_are_reported(pristine_home):
         assert "requests" not in status
         assert "restart the daemon" in status_text(daemon.home, RUNNING)
         assert samples(status_text(daemon.home, RUNNING, "--prometheus"))["hsmbridge_up", ()] == 1
-        for content in (b"nonsense", b"[]", b'{"workers": 3}', b"\xff"):
+        for content in (b"nonsense", b"[]", b'{"worker": [3]}', b"\xff"):
             (daemon.home / "serve.json").write_bytes(content)
             assert "is not what a daemon writes" in status_json(daemon.home, RUNNING)["problem"]
             assert "is not what a daemon writes" in status_text(daemon.home, RUNNING)

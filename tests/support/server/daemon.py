@@ -84,8 +84,7 @@ class Daemon:
 
     def server(self) -> int:
         """Return the id of the serving process."""
-        (pid,) = self.facts()["workers"]
-        return int(pid)
+        return int(self.facts()["worker"])
 
     def pids(self) -> list[int]:
         """Return the process ids of all its processes, the started one first."""
