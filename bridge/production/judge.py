@@ -47,7 +47,7 @@ _LIBRARIES = (
 """A team cannot keep these from reading the attributes of a key."""
 
 SECTIONS = ("refused", "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
-"""The keys of the report's JSON. Lost data are in ``habits``, where released programs look for them."""
+"""The keys of the report's JSON. Lost data are in ``habits``, as docs/reference/report.md says."""
 
 HANDLED = "handled"
 SETTLED_SECTIONS = (HANDLED, EXPECTED, ACCEPTED)

@@ -180,10 +180,6 @@ def _as_json(part: Part) -> Report:
     return {
         "writer": part.writer,
         "run": part.run,
-        # Release 0.5.0 needs the next three.
-        "program": "",
-        "launch": "",
-        "code": list(part.versions),
         "versions": part.versions,
         "written": part.written,
         "finished": part.is_finished,

@@ -113,7 +113,7 @@ def test_without_its_whole_text_an_observation_keeps_its_beginning_and_its_outco
     with closing(StoredCounts(tmp_path)) as counts:
         counts.add(Observation("key-usage", "", "a" * 500, Outcome.REFUSED))
     with (tmp_path / "uses" / "0").open("r+b") as file:
-        file.truncate(256 * 1024)  # all that earlier releases read
+        file.truncate(256 * 1024)  # all that earlier releases wrote
 
     (read,) = read_uses(tmp_path)
     assert (read.name, read.place[:200], read.outcome) == ("key-usage", "a" * 200, Outcome.REFUSED)

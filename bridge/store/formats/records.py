@@ -238,15 +238,9 @@ def decode_user(role: str, name: str, record: bytes) -> User:
 
 
 def encode_settings(settings: Settings) -> tuple[bytes, bytes]:
-    """Return the readable and the sealed part of the settings.
-
-    Newer settings are in the sealed part: an older hsmbridge that has the home open ignores it, but fails on unknown
-    names in the readable part. If it changes the settings, the newer ones fall back to their defaults.
-    """
+    """Return the readable and the sealed part of the settings."""
     content = dict(vars(settings))
-    later = {"ecdh_without_kdf": content.pop("ecdh_without_kdf")}
-    if content.pop("weak_hash"):  # only if set: some older versions refuse unknown names in both parts
-        later["weak_hash"] = True
+    later = {name: content.pop(name) for name in ("ecdh_without_kdf", "weak_hash")}
 
     for name in _RECORDS:
         content[name] = content[name]._asdict()

@@ -8,7 +8,7 @@ A file is a row of slots: a count of 8 bytes, then name, detail, place and any o
 padded with zeros. The last slot has no count, and ends with the number of times that the file was cleared.
 
 A text that is too long for its slot ends there with a checksum. After the slots, each of them has room for that whole
-text. Releases up to 0.7.0 read only the slots.
+text.
 """
 
 from __future__ import annotations
@@ -72,7 +72,6 @@ class _Content(NamedTuple):
 _FINDINGS = _Content("", "", _FREE_FOR_PLACES)
 _KEYS = _Content("", "-keys", _FREE_FOR_KEYS)
 _CLUES = _Content("clues-", "", _FREE_FOR_PLACES)
-"""Releases up to 0.7.0 read the files that begin with a digit, and would take clues for operations."""
 
 
 class StoredCounts(ObservationCounts, Locking):

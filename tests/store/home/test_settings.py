@@ -35,7 +35,6 @@ def test_other_processes_see_a_change_at_once_and_keep_it(open_hsm):
 
 
 def test_stored_format_and_defaults_are_stable(home):
-    """An older hsmbridge refuses unknown names in the readable part."""
     assert json.loads(execute(home, SELECT)[0][0]) == {
         "audit_crypto": False,
         "clear_extraction": False,

@@ -155,7 +155,7 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
 
 
 def _for_sh(login: Login) -> Iterator[str]:
-    """Yield shell lines. They also write a configuration file, which every version of the jar reads."""
+    """Yield shell lines. They also write the configuration file that the jar reads."""
     yield f"unset AWS_PROFILE {' '.join(_OVERRIDING)}"
     for name, url in login.others.items():
         yield f'[ "${{{name}-}}" != {POSIX.quote(url)} ] || unset {name}'

@@ -163,7 +163,7 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Links the class files that were compiled against older jars, AWS's or hsmbridge's.
+   * Links the class files that were compiled against AWS's older jars.
    *
    * <p>AWS's jar has only {@link #getKey(KeySpec)} now, and a compiler must choose the same method
    * with both jars. So both builds flag this method as a synthetic bridge: compilers do not see it,
