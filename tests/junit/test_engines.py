@@ -73,18 +73,12 @@ def test_a_line_of_the_file_lets_all_pass(engines, line):
     assert run.end == ""
 
 
-def test_tests_without_an_engine_fail_a_run_with_the_file(engines):
-    run = without_vintage(engines).run("Engines$Vintage", file=FILE)
+@pytest.mark.parametrize("options", [{"file": FILE}, {}], ids=["with the file", "without it"])
+def test_tests_without_an_engine_fail_the_run(engines, options):
+    run = without_vintage(engines).run("Engines$Vintage", **options)
 
     assert run.end.startswith("The JUnit 4 tests of Engines$Vintage do not run")
     assert "org.junit.vintage:junit-vintage-engine" in run.end
-
-
-def test_without_the_file_they_get_a_warning(engines):
-    run = without_vintage(engines).run("Engines$Vintage")
-
-    assert run.end == ""
-    assert run.errors.startswith("hsmbridge: WARNING: The JUnit 4 tests of Engines$Vintage do not run")
 
 
 def test_junit_4_on_the_class_path_alone_is_no_reason_to_complain(engines):

@@ -44,12 +44,9 @@ public final class RunSession implements LauncherSessionListener {
     Launcher launcher = session.getLauncher();
     if (mode == LoginMode.PROGRAM) {
       setUp(launcher);
-      launcher.registerLauncherDiscoveryListeners(
-          new Autodetection(), new MissingEngines(failures::add));
-    } else {
-      // A project without hsmbridge.properties may have had such tests before it got this version.
-      launcher.registerLauncherDiscoveryListeners(new MissingEngines(Console::warn));
+      launcher.registerLauncherDiscoveryListeners(new Autodetection());
     }
+    launcher.registerLauncherDiscoveryListeners(new MissingEngines(failures::add));
 
     shareProviderWithQuarkus();
     launcher.registerTestExecutionListeners(new TestTracker(mode, failures::add));
