@@ -120,6 +120,11 @@ def test_jetty_admits_the_partner_and_no_stranger_with_and_without_the_remedy(te
     assert outcomes[f"JettyTest.{test}"].trace == ""
 
 
+def test_a_program_can_still_pass_jettys_keystore_on_as_its_trust_store(outcomes):
+    """With null there, Jetty would trust the JVM's default CAs."""
+    assert outcomes["JettyTest.keepsKeyStoreUntilStart"].trace == ""
+
+
 def test_jetty_admits_only_the_stranger_with_a_context_that_has_no_trust_managers(outcomes):
     assert outcomes["JettyTest.contextReplacesTrustStore"].trace == ""
 

@@ -24,6 +24,6 @@ class HsmSslContextFactory extends SslContextFactory.Server {
 
   @Override
   public KeyStore getKeyStore() {
-    return certificates;
+    return isStarted() ? certificates : super.getKeyStore();
   }
 }

@@ -1,6 +1,8 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
@@ -70,6 +72,15 @@ class JettyTest {
   @Test
   void admitsOnlyPartnerWithCopy() throws Exception {
     assertEquals(List.of("peer"), admittedBy(withCopy(Handshake.ANY)));
+  }
+
+  @Test
+  void keepsKeyStoreUntilStart() throws Exception {
+    var factory = new HsmSslContextFactory();
+    KeyStore keys = Handshake.ANY.keyStore();
+    factory.setKeyStore(keys);
+
+    assertSame(keys, factory.getKeyStore());
   }
 
   /** The reason why the remedy is not setSslContext. */
