@@ -142,11 +142,21 @@ def test_a_client_names_both_releases_and_leaves_the_daemon_and_the_home_alone(c
 @pytest.mark.parametrize(("client", "success"), [("jar", "connected\n"), ("library", "0x0\n")])
 def test_the_remedy_works(clients, served, client, success):
     connect = getattr(clients, client)
-    (remedy,) = re.findall(r"`(.+)`", connect(served))
+    (remedy,) = re.findall(r"`(hsmbridge serve .+?)`", connect(served))
 
     assert output_of(served.with_name("no-home"), "sh", "-c", remedy) == ""
 
     assert connect(served).endswith(success)
+
+
+@pytest.mark.parametrize("client", ["jar", "library"])
+def test_a_client_names_the_command_that_starts_the_daemon_of_another_release(clients, home, other, client):
+    command = other / "hsmbridge"
+
+    printed = getattr(clients, client)(home, HSMBRIDGE_COMMAND=str(command))
+
+    assert f"is {OTHER}. " in printed
+    assert f"Its next daemon comes from the command {command}." in printed
 
 
 def test_a_configured_library_shows_the_message_beside_its_log(clients, served):
@@ -199,7 +209,7 @@ def test_a_server_behind_tls_gets_another_remedy(clients, home, other, client):
 
     printed = getattr(clients, client)(files, **(for_command if client == "command" else {}))
 
-    assert f"is {OTHER}. Use one version for both: take the server's version here" in printed
+    assert f"is {OTHER}. Use one version for both: upgrade the older one" in printed
     quoted("This … is hsmbridge …, but the server … is hsmbridge").assert_in(printed)
 
 

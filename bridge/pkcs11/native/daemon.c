@@ -156,7 +156,7 @@ static bool read_command(const char *home, char *program, size_t size) {
     return *program == '/' && belongs_to_us(program);
 }
 
-static bool find_command(const char *home, char *program, size_t size) {
+bool find_command(const char *home, char *program, size_t size) {
     char named[MAX_PATH_BYTES];
     if (!setting("HSMBRIDGE_COMMAND", named, sizeof named)) {
         return find_on_path("hsmbridge", program, size) || find_near_module(program, size) ||

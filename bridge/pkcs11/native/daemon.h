@@ -45,6 +45,9 @@ size_t find_places(const char *home, Place *places, size_t capacity);
  * The other side belongs to this user or to root, so it is safe to send a password. */
 int connect_to_daemon(const char *home, const char *socket, bool may_start);
 
+/* Writes the path of the command that starts daemons; returns false if there is none, as in a tree. */
+bool find_command(const char *home, char *program, size_t size);
+
 /* Returns the version of AWS's client that the library stands for. */
 CK_VERSION library_version(void);
 

@@ -274,7 +274,7 @@ static void read_hello(Reader *result, Slot *slot) {
 }
 
 /* Opens a session of the daemon, or with `join` enters that of the slot's other connections. */
-static CK_RV send_hello(int socket, Slot *slot, bool join) {
+static CK_RV send_hello(const char *home, int socket, Slot *slot, bool join) {
     char value[MAX_STRICTNESS];
     bool is_strict = !join && setting("HSMBRIDGE_AS_AWS", value, sizeof value) && strcasecmp(value, "false") != 0 &&
                      strcmp(value, "0") != 0;
@@ -286,7 +286,7 @@ static CK_RV send_hello(int socket, Slot *slot, bool join) {
     if (call.rv == CKR_OK) {
         read_hello(&call.result, slot);
     } else if (call.rv == CKR_FUNCTION_FAILED) { /* no other refusal of "hello" has this code */
-        note_other_daemon(slot->place.socket);
+        note_other_daemon(home, slot->place.socket);
     }
     return end_call(&call);
 }
@@ -315,10 +315,10 @@ static CK_RV join(const char *home, Slot *slot, Link *link, const char *method) 
     pthread_mutex_lock(&slot->joining);
     CK_RV rv = CKR_SESSION_HANDLE_INVALID;
     if (slot->joined) {
-        rv = send_hello(connection, slot, true);
+        rv = send_hello(home, connection, slot, true);
     }
     if (rv == CKR_SESSION_HANDLE_INVALID) {
-        rv = send_hello(connection, slot, false);
+        rv = send_hello(home, connection, slot, false);
         slot->joined = rv == CKR_OK;
         if (rv == CKR_OK && slot->pin_length) {
             rv = log_in_again(connection, slot);

@@ -1,5 +1,6 @@
 #include "release.h"
 
+#include "daemon.h"
 #include "log.h"
 #include "settings.h"
 
@@ -27,7 +28,7 @@ static void write_home_option(char *option, size_t size, const char *home) {
     snprintf(option + used, size - used, "'");
 }
 
-void note_other_daemon(const char *socket) {
+void note_other_daemon(const char *own_home, const char *socket) {
     /* The refusal begins with the daemon's release, up to a colon. */
     char named[MAX_RELEASE];
     const char *refusal = noted_reason();
@@ -36,7 +37,7 @@ void note_other_daemon(const char *socket) {
 
     const char *file = strrchr(socket, '/');
     if (!file || strcmp(file, "/" RULE_FILE_SOCKET) != 0) { /* a relay leads to the daemon */
-        note_other_release("the server", release, RULE_RELEASE_REMEDY_FOR_SERVER);
+        note_other_release("the server in its configuration", release, RULE_RELEASE_REMEDY_FOR_SERVER);
         return;
     }
 
@@ -49,4 +50,11 @@ void note_other_daemon(const char *socket) {
     write_home_option(option, sizeof option, home);
     snprintf(remedy, sizeof remedy, RULE_RELEASE_REMEDY_FOR_DAEMON, option);
     note_other_release(part, release, remedy);
+
+    char command[MAX_PATH_BYTES];
+    if (find_command(own_home, command, sizeof command)) {
+        char mismatch[MAX_TEXT];
+        snprintf(mismatch, sizeof mismatch, "%s", noted_reason());
+        note_reason("%s " RULE_RELEASE_COMMAND, mismatch, command);
+    }
 }

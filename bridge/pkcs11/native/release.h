@@ -5,4 +5,4 @@
 void note_other_release(const char *part, const char *release, const char *remedy);
 
 /* The same for the daemon behind a slot's socket, whose refusal of "hello" is the noted reason. */
-void note_other_daemon(const char *socket);
+void note_other_daemon(const char *own_home, const char *socket);

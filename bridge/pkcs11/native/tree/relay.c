@@ -317,6 +317,13 @@ int connect_to_daemon(const char *tree, const char *slot, bool may_start) {
     return socket;
 }
 
+bool find_command(const char *tree, char *program, size_t size) {
+    (void)tree;
+    (void)program;
+    (void)size;
+    return false;
+}
+
 CK_VERSION library_version(void) {
     return sdk_version;
 }

@@ -1,10 +1,12 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.engine.Release;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.Interrupts;
 import io.hsmbridge.socket.Wire;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -13,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 
@@ -70,8 +71,13 @@ final class OnDemandEndpoint implements Endpoint {
   }
 
   @Override
-  public Optional<Path> home() {
-    return Optional.of(home.folder());
+  public String mismatch(String release) {
+    String message = Release.mismatchOfDaemon(home.folder(), release);
+    Path command = CommandFinder.findOrNull(home);
+    if (command == null) {
+      return message;
+    }
+    return message + " " + Rules.get("release.command").formatted(command);
   }
 
   /**

@@ -1,10 +1,9 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.Release;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 
 /** An address where a daemon listens; {@code toString()} describes it for messages. */
 public interface Endpoint {
@@ -32,9 +31,9 @@ public interface Endpoint {
         : reason;
   }
 
-  /** Returns the daemon's home, if this program knows it. */
-  default Optional<Path> home() {
-    return Optional.empty();
+  /** Returns the message for a daemon of another release, which is null if it names none. */
+  default String mismatch(String release) {
+    return Release.mismatchOfServer(toString(), release);
   }
 
   /** Returns a sentence that says what to do about a failure. */

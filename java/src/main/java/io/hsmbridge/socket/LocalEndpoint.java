@@ -1,10 +1,10 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * The daemon of a home: at its socket, or else at its port. Each connection chooses anew, because a
@@ -20,8 +20,8 @@ public record LocalEndpoint(Path socket, Path portFile) implements Endpoint {
   }
 
   @Override
-  public Optional<Path> home() {
-    return Optional.of(socket.toAbsolutePath().getParent());
+  public String mismatch(String release) {
+    return Release.mismatchOfDaemon(socket.toAbsolutePath().getParent(), release);
   }
 
   /** Returns the socket or the port file, whichever leads to the daemon now; it may be missing. */

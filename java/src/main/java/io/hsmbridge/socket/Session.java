@@ -52,24 +52,16 @@ final class Session {
       answer =
           link.exchange(Method.HELLO, MessageReader::template, false, deadline, protocol, request);
     } catch (HsmException e) {
-      // No other refusal of hello has this code.
-      throw e.code() == ReturnCodes.FUNCTION_FAILED ? mismatch(place, e) : e;
+      if (e.code() == ReturnCodes.FUNCTION_FAILED) { // no other refusal of hello has this code
+        throw new HsmException(e.code(), place.mismatch(RefusalTexts.releaseOfDaemon(e)));
+      }
+      throw e;
     }
 
     if (!(answer.get("session") instanceof byte[] token) || token.length != TOKEN_BYTES) {
       throw new ProtocolException("the daemon returned no session");
     }
     return token;
-  }
-
-  private static HsmException mismatch(Endpoint place, HsmException refusal) {
-    String release = RefusalTexts.releaseOfDaemon(refusal);
-    String message =
-        place
-            .home()
-            .map(home -> Release.mismatchOfDaemon(home, release))
-            .orElseGet(() -> Release.mismatchOfServer(place.toString(), release));
-    return new HsmException(refusal.code(), message);
   }
 
   /** Returns whether the session has ended, so that its links must be closed. */
