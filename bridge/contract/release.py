@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 
 from bridge import __version__
@@ -33,6 +34,13 @@ def release_in(refusal: str) -> str | None:
     if not refusal.startswith("hsmbridge "):
         return None
     return refusal.partition(":")[0]
+
+
+def release_in_record(record: Mapping[str, object]) -> str:
+    """Return the release of a server from its file ``serve.json``."""
+    if "version" not in record:
+        return RULES["release.unnamed"]
+    return RULES["release.name"] % (record["version"], record.get("protocol", 1))
 
 
 def mismatch(part: str, release: str | None, remedy: str) -> HsmError:

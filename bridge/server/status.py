@@ -14,9 +14,8 @@ from typing import Any
 import msgpack
 
 from bridge.contract.protocol_frames import MalformedFrame, encode_frame
-from bridge.contract.release import OTHER_RELEASE, PROTOCOL, mismatch_of_daemon
+from bridge.contract.release import OTHER_RELEASE, PROTOCOL, mismatch_of_daemon, release_in_record
 from bridge.engine.errors import HsmError
-from bridge.locate.rules import RULES
 from bridge.server.home_lock import RECORD, is_served
 from bridge.server.link import HELLO, exchange
 from bridge.server.listeners import SOCKET
@@ -141,7 +140,7 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     except _OtherRelease:
         info = {}
         state = State.RUNNING
-        problem = mismatch_of_daemon(home, _release_in_record(facts)).message
+        problem = mismatch_of_daemon(home, release_in_record(facts)).message
     except _NoAnswer as error:
         if not is_served(home):  # it has just ended
             return Status(home, State.STOPPED, contents=_contents(home))
@@ -157,12 +156,6 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
         if not problem:
             problem = f"Its numbers cannot be read: {error}"
     return Status(home, state, problem, facts, info, seconds, counters, _contents(home))
-
-
-def _release_in_record(facts: Mapping[str, Any]) -> str | None:
-    if "version" not in facts:
-        return None
-    return RULES["release.name"] % (facts["version"], facts.get("protocol", 1))
 
 
 def _contents(home: Path) -> Contents | None:

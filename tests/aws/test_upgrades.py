@@ -12,6 +12,7 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 
 import bridge
+from bridge.contract.release import RELEASE
 from bridge.upgrades import explain_failure
 from support.cli.command import clean_environment, process, run
 
@@ -63,15 +64,17 @@ def test_request_that_needs_a_replaced_file_asks_for_a_restart(server):
         assert b"Restart it: stop a server with `hsmbridge aws --stop`" in page.read()
 
 
-def test_command_warns_of_a_server_of_another_version(server):
+@pytest.mark.parametrize("other", [{"version": "0.1.0"}, {"protocol": 1}], ids=str)
+def test_command_warns_of_a_server_of_another_release(server, other):
     assert "Restart" not in process(server.home, {}, "aws").stderr
 
     record = json.loads(server.record.read_text())
-    server.record.write_text(json.dumps({**record, "version": "0.1.0"}))
+    server.record.write_text(json.dumps(record | other))
     ran = process(server.home, {}, "aws")
 
     assert ran.returncode == 0
-    assert f"The server has version 0.1.0, and this command {bridge.__version__}. Restart it" in ran.stderr
+    release = "hsmbridge {version} (protocol {protocol})".format_map(record | other)
+    assert f"The server is {release}, and this command {RELEASE}. Restart it" in ran.stderr
 
 
 def test_failure_without_an_upgrade_is_a_defect_and_shows_no_details():

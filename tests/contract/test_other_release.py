@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 
 from bridge import __version__
+from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.contract.release import PROTOCOL, RELEASE
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk, jar_path
@@ -233,6 +234,23 @@ def test_serve_does_not_replace_the_daemon(served):
     assert f"is {OTHER}. " in ran.stderr
     assert pid_of(served) == pid
     assert is_served(served)
+
+
+def test_the_server_of_aws_names_the_daemon_of_a_cluster_and_leaves_it(home, other):
+    outer = home.with_name("aws")
+    make_ready(outer)
+    (cluster,) = (outer / "clusters").iterdir()
+    output_of(cluster, other / "hsmbridge", "serve", "--on-demand")
+    pid = pid_of(cluster)
+
+    try:
+        ran = process(outer, {}, "aws", "--listen", "127.0.0.1:0")
+        assert f"but the daemon of {cluster} is {OTHER}. " in ran.stderr
+        assert pid_of(cluster) == pid
+    finally:
+        process(outer, {}, "aws", "--stop")
+
+    assert not is_served(cluster)
 
 
 def test_a_jar_starts_no_hsm_with_the_command_of_another_release(clients, home, other, tmp_path):

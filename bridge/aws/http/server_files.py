@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import NotRequired, TypedDict, Unpack
 
 from bridge import __version__
+from bridge.contract.release import PROTOCOL, RELEASE, release_in_record
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
 from bridge.store.disk.errors import translate_errors
@@ -47,6 +48,7 @@ class ServerInfo(Switches):
 
     pid: int
     version: NotRequired[str]  # of hsmbridge
+    protocol: NotRequired[int]
     started: str  # in ISO 8601, UTC
     url: str
     variables: Mapping[str, str]  # for the environment of its clients
@@ -75,6 +77,7 @@ def new_server_info(url: str, variables: Mapping[str, str], **switches: Unpack[S
     return {
         "pid": os.getpid(),
         "version": __version__,
+        "protocol": PROTOCOL,
         "started": started,
         "url": url,
         **switches,
@@ -98,7 +101,7 @@ def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> 
             info: ServerInfo = json.loads((folder / RECORD).read_bytes())
             # A killed server leaves its file behind.
             if is_served(folder) and str(info["pid"]) == (folder / LOCK).read_text():
-                _warn_of_version(command, folder, info.get("version", "unknown"))
+                _warn_of_version(command, folder, release_in_record(info))
                 return info
         time.sleep(_POLL_SECONDS)
 
@@ -131,12 +134,12 @@ def container_prefix() -> str:
 
 
 @cache  # once for each command
-def _warn_of_version(command: str, folder: Path, version: str) -> None:
-    if version != __version__:
+def _warn_of_version(command: str, folder: Path, release: str) -> None:
+    if release != RELEASE:
         _log.warning(
-            "hsmbridge: The server has version %s, and this command %s. Restart it: `hsmbridge %s --stop%s` ends it.",
-            version,
-            __version__,
+            "hsmbridge: The server is %s, and this command %s. Restart it: `hsmbridge %s --stop%s` ends it.",
+            release,
+            RELEASE,
             command,
             options_for_hsm(folder.parent),
         )

@@ -55,7 +55,8 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
 
     It also lists the clusters, with their IDs for --cluster-id and their regions in `hsmbridge aws`.
 
-    The exit code is 0 if the daemon answers, 1 if it runs but does not answer, and 3 if it does not run.
+    The exit code is 0 if the daemon answers, 1 if it runs but does not answer, and 3 if it does not run. A daemon
+    of another release answers too: the text names both releases, and the JSON has them under "problem".
 
     For Prometheus, run the third command below every minute, and let node_exporter's textfile collector read the file.
     If the daemon does not run, the file contains `hsmbridge_up 0`.

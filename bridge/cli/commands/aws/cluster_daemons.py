@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from bridge.contract.release import PROTOCOL, mismatch_of_daemon, release_in_record
 from bridge.engine import HsmError
 from bridge.quoting import printable
 from bridge.server.control import running_record, stop_if_on_demand
@@ -21,7 +22,10 @@ _POLL_SECONDS = 0.02
 
 
 def wait_for_hsms(home: Path) -> None:
-    """Wait until the running HSMs of a home's initialized clusters listen; warn of each cluster that takes too long."""
+    """Wait until the running HSMs of a home's initialized clusters listen; warn of each that takes too long.
+
+    Also warn of a daemon of another release. It stays, because its programs would lose their session keys.
+    """
     clusters = initialized_homes(home)
     without_daemon = _wait_for_all(clusters, _has_daemon, _START_SECONDS)
     for cluster in without_daemon:
@@ -30,6 +34,11 @@ def wait_for_hsms(home: Path) -> None:
     served = [cluster for cluster in clusters if cluster not in without_daemon]
     for cluster in _wait_for_all(served, _listens_for_all_hsms, _LISTEN_SECONDS):
         _warn(f"An HSM of {cluster.name} does not answer at its address", cluster / LOG)
+
+    for cluster in served:
+        if _holds(_is_other_release, cluster):
+            mismatch = mismatch_of_daemon(cluster, release_in_record(running_record(cluster)))
+            click.echo(f"hsmbridge: {printable(mismatch.message)}", err=True)
 
 
 def _wait_for_all(clusters: Sequence[Path], is_ready: Callable[[Path], bool], seconds: float) -> Sequence[Path]:
@@ -55,6 +64,11 @@ def _holds(is_ready: Callable[[Path], bool], cluster: Path) -> bool:
 
 def _has_daemon(cluster: Path) -> bool:
     return bool(running_record(cluster))
+
+
+def _is_other_release(cluster: Path) -> bool:
+    record = running_record(cluster)
+    return bool(record) and record.get("protocol") != PROTOCOL
 
 
 def _listens_for_all_hsms(cluster: Path) -> bool:
