@@ -28,6 +28,7 @@ open module com.amazonaws.cloudhsm.jce {
   exports io.hsmbridge.context to
       io.hsmbridge.junit;
   exports io.hsmbridge.engine to
+      io.hsmbridge.junit,
       io.hsmbridge.testcontainers;
   exports io.hsmbridge.fixture to
       io.hsmbridge.junit,

@@ -22,6 +22,11 @@ public final class Release {
 
   private Release() {}
 
+  /** Returns {@link #VERSION} to another jar, in which that constant has its own version. */
+  public static String version() {
+    return VERSION;
+  }
+
   /** Returns the name of a release in messages. */
   public static String nameOf(Object version, Object protocol) {
     return Rules.get("release.name").formatted(version, protocol);

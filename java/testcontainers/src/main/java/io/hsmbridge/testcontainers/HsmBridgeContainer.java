@@ -79,9 +79,15 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    * Creates a container, without starting it.
    *
    * @param image an image of hsmbridge
+   * @throws IllegalStateException if the provider's jar has another version than this one
    */
   public HsmBridgeContainer(DockerImageName image) {
     super(image);
+    String mismatch = OneVersion.mismatch();
+    if (mismatch != null) {
+      throw new IllegalStateException(mismatch);
+    }
+
     withExposedPorts(API, HSM);
     withEnv("HSM_PASSWORD", UUID.randomUUID().toString().replace("-", ""));
     withCommand("--test-credentials");

@@ -40,6 +40,11 @@ public final class RunSession implements LauncherSessionListener {
 
   @Override
   public void launcherSessionOpened(LauncherSession session) {
+    String mismatch = OneVersion.mismatch();
+    if (mismatch != null) {
+      throw Console.failure(mismatch);
+    }
+
     LoginMode mode = LoginMode.ofJvm();
     Launcher launcher = session.getLauncher();
     if (mode == LoginMode.PROGRAM) {
