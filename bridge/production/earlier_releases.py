@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Mapping
 
 from bridge.engine.findings.habits import FEW
-from bridge.engine.findings.observations import Observation, Outcome
+from bridge.engine.findings.observations import LOST, Observation, Outcome
 from bridge.engine.findings.rules.table import FORBIDDEN, RETIRED
 from bridge.production.declarations import ACCEPTED, TOO_FEW_HSMS
 
@@ -23,6 +23,8 @@ def upgraded(stored: Mapping[Observation, int]) -> Counter[Observation]:
 
         if each.name == "login":  # it had a mark in the place
             each = each._replace(place="")
+        if each.name in ("older-client", "older-daemon"):  # the counts are incomplete, and must not begin to pass
+            each = each._replace(name=LOST)
         if each.name == "fips-weak-hash":
             each = each._replace(name="ecdsa-weak-hash")
         if each.detail == FORBIDDEN and not each.outcome:

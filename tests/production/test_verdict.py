@@ -76,7 +76,7 @@ def test_the_judgement_of_a_twin_outlasts_its_file(tmp_path):
     assert report(home) == before
 
 
-@pytest.mark.parametrize("name", ["older-client", "older-daemon", "refused-request", "session-key-reference"])
+@pytest.mark.parametrize("name", ["refused-request", "session-key-reference"])
 def test_the_count_of_a_retired_finding_is_neither_a_finding_nor_an_operation(home, name):
     generate_and_sign(home)
     before = report(home)
@@ -85,6 +85,16 @@ def test_the_count_of_a_retired_finding_is_neither_a_finding_nor_an_operation(ho
         uses.add(Observation(name, "a detail"))
 
     assert report(home) == before
+
+
+@pytest.mark.parametrize("name", ["older-client", "older-daemon"])
+def test_counts_that_an_earlier_release_has_marked_as_incomplete_do_not_pass(home, name):
+    generate_and_sign(home)
+    with closing(StoredCounts(home)) as uses:
+        uses.add(Observation(name))
+
+    assert report(home)["verdict"] == "may-fail"
+    assert [each["row"] for each in report(home)["not-recorded"]] == ["lost-observations"]
 
 
 def test_rows_of_an_older_release_are_no_operations_and_demand_no_mode(home):

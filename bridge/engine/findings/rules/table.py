@@ -34,7 +34,7 @@ FORBIDDEN = "this HSM's type or mode has refused it"
 FINDINGS: Mapping[str, FindingRule] = {rule.name: rule for rules in RULES_BY_INTERFACE.values() for rule in rules}
 
 RETIRED = frozenset({"older-client", "older-daemon", "refused-request", "session-key-reference"})
-"""Findings that no longer exist. Users' files and stored counts still have these names, and readers skip them."""
+"""Findings that no longer exist. Users' files and stored counts still have these names, which are no errors."""
 
 DEPRECATED: Mapping[str, str] = {
     "hsm1": "hsm1.medium: support ended on 31 March 2026",
