@@ -5,7 +5,7 @@ from pathlib import Path
 
 _BEGINNING = b'{"verdict"'
 _HEAD_BYTES = 256
-_LAYOUT = b" \t\r\n\x00\xef\xbb\xbf\xfe\xff"  # with the byte order marks, and the zeros of UTF-16
+_LAYOUT = b" \t\r\n\x00\xef\xbb\xbf\xfe\xff"  # with the byte-order marks, and the zeros of UTF-16
 
 
 def remove_report(path: Path) -> bool:

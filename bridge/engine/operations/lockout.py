@@ -33,7 +33,7 @@ def authenticate(
         second_factor: returns whether the caller has proved the second factor of a user who has one.
 
     Raises:
-        HsmError: ``PIN_LOCKED`` if the account was locked before this attempt, whatever the password.
+        HsmError: ``PIN_LOCKED`` if the account was locked before this attempt, also for the right password.
         HsmError: ``PIN_INCORRECT`` for an unknown user, a wrong password or a wrong second factor. Also for a
             password that is not in UTF-8; that is not counted, because it cannot be anyone's.
     """

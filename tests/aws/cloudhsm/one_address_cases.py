@@ -74,7 +74,7 @@ def add_hsm_with_the_port_of(customer: Customer, address: str) -> None:
     ],
 )
 def test_a_port_stands_in_only_for_the_address_of_an_hsm(named, reached):
-    """Released clients compute these ports, so they must stay."""
+    """Java computes the same ports, and configuration files may name them."""
     assert reachable_address(*named) == reached
 
 

@@ -71,7 +71,7 @@ class ExceptionMappingTest {
         arguments(ReturnCodes.MECHANISM_INVALID, ProviderException.class),
         arguments(ReturnCodes.DEVICE_BUSY, InternalException.class),
         arguments(ReturnCodes.SESSION_COUNT, InternalException.class),
-        arguments(0x8000_7777L, InternalException.class)); // a code of a newer daemon
+        arguments(0x8000_7777L, InternalException.class)); // an unknown code
   }
 
   @ParameterizedTest
