@@ -108,6 +108,16 @@ def test_the_users_command_comes_first_and_nothing_is_unpacked(machine):
     assert not machine.runtimes.exists()
 
 
+def test_a_runtime_for_another_platform_is_refused_unless_a_command_is_installed(machine):
+    command = machine.command(machine.jar(classifier="macos-aarch64"))
+    assert machine.run(command).startswith(f"the class path has no runtime for {HERE}")
+
+    installed = write_command(machine.folder / "path/hsmbridge")
+    printed = machine.run(command)
+    assert f"WARNING: Using {installed}, because the class path has no runtime for {HERE}" in printed
+    assert printed.endswith(f"\n{installed}")
+
+
 def test_a_runtime_of_another_version_is_refused_also_if_a_command_is_installed(machine):
     write_command(machine.folder / "path/hsmbridge")
 

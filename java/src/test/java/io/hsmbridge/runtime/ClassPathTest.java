@@ -6,8 +6,10 @@ import static io.hsmbridge.runtime.SmallRuntime.classPath;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -71,7 +73,11 @@ class ClassPathTest {
 
   @Test
   void namesBothVersions() throws Exception {
-    String message = refusal(LINUX, runtime("0.9", "linux-x86_64"));
+    ClassPath path = classPath(runtime("0.9", "linux-x86_64"));
+
+    // After an UnfitRuntimeException, the provider would go on with another command.
+    String message =
+        assertThrowsExactly(IOException.class, () -> path.find(LINUX, VERSION)).getMessage();
     assertTrue(message.contains("has the version 0.9, and the provider 1.0"), message);
     assertTrue(message.endsWith(WANTED), message);
   }
