@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import logging
 from collections.abc import Callable, Mapping, Sequence
+from types import NoneType
 from typing import Any, NamedTuple
 
 from bridge import __version__
@@ -84,6 +85,8 @@ def _method(call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: b
     """Build a method that also accepts requests without the last ``later`` arguments."""
     types = [codec.types for codec in codecs]
     short = types[: len(types) - later]
+    if later == 1:
+        types[-1] = tuple(kind for kind in types[-1] if kind is not NoneType)  # it is left out if there is none
     signatures = frozenset([*itertools.product(*short), *itertools.product(*types)])
 
     if quick:

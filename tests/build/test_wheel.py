@@ -20,6 +20,7 @@ def tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (package / "native/empty.c").write_text("extern int nothing;\n")
     shutil.copy(build_jar.ROOT / "bridge/pkcs11/build.py", package)
     shutil.copytree(build_jar.ROOT / "bridge/locate", tmp_path / "bridge/locate")
+    shutil.copy(build_jar.ROOT / "bridge/__init__.py", tmp_path / "bridge")
     return tmp_path
 
 

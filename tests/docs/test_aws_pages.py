@@ -5,6 +5,7 @@ import shlex
 
 import pytest
 
+from bridge.contract.release import PROTOCOL, RELEASE
 from support.aws.web_identities import key_set, token
 from support.aws.xks_proxy import Running
 from support.cli.command import run
@@ -25,7 +26,8 @@ def test_control_answers_as_its_help_says():
             f"hsmbridge aws control <<END\n{cluster} --fail sign\n{cluster} reset\nEND",
         )
 
-    assert [json.loads(line) for line in answers.splitlines()] == [{"cluster": cluster}, {}, {}]
+    greeting = {"cluster": cluster, "protocol": PROTOCOL, "release": RELEASE}
+    assert [json.loads(line) for line in answers.splitlines()] == [greeting, {}, {}]
 
 
 def test_a_pod_assumes_the_role_of_the_page():

@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
+from bridge.contract.release import PROTOCOL
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.rules.refusals import _BY_CODE
@@ -343,11 +344,11 @@ def test_limits_allow_the_owner_no_more_than_900_clients(home, cluster):
     with ours, theirs:
         owner = identity_of_user(ours)
     for _ in range(900):
-        sessions.hello(owner, ((1,), {"as_aws": "limits"}))
+        sessions.hello(owner, ((PROTOCOL,), {"as_aws": "limits"}))
     assert rows(home) == set()
     with refused(ReturnCode.SESSION_COUNT, "more than 900 clients"):
-        sessions.hello(owner, ((1,), {"as_aws": "limits"}))
-    assert sessions.hello(owner, ((1,), {"as_aws": "true"}))
+        sessions.hello(owner, ((PROTOCOL,), {"as_aws": "limits"}))
+    assert sessions.hello(owner, ((PROTOCOL,), {"as_aws": "true"}))
     assert rows(home) == {"clients"}
 
 

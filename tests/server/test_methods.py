@@ -90,7 +90,7 @@ EXTENDED: dict[str, tuple[tuple[str, ...], tuple[object, ...]]] = {
     "setAttributes": (("template",), (APPROVAL,)),
     "sign": (("template",), (APPROVAL,)),
     "wrap": (("approval", "approval"), (None, APPROVAL)),
-    "unwrap": (("template",), (APPROVAL,)),
+    "unwrap": (("approval", "array", "template"), (APPROVAL, [], {})),
 }
 
 

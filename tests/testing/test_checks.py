@@ -127,8 +127,8 @@ def test_a_finding_fails_only_its_test_and_stays_in_the_report(checks, session):
     assert (REFUSED, "", "a test", 1) in checks.rows()
 
 
-def test_uses_that_no_check_has_named_get_the_name_in_the_file(checks, session, home):
-    (home / "test").write_text("SigningTest")
+def test_uses_that_no_check_has_named_get_the_given_name(checks, session):
+    checks.test = "SigningTest"
     session.record_finding(REFUSED)
     assert (REFUSED, "", "SigningTest", 1) in checks.rows()
     assert failing(checks) == [REFUSED]

@@ -235,7 +235,7 @@ def _text_lines(daemon: Status) -> Iterator[str]:
     yield _row("TLS", ", ".join(facts.get("listen") or ["not listening"]))
 
     if "worker" in facts:
-        yield _row("worker", f"pid {facts['worker']}, replaced {facts.get('restarts', 0)} times")
+        yield _row("worker", f"pid {facts['worker']}, restarts: {facts.get('restarts', 0)}")
     if daemon.counters:
         yield from _counter_lines(daemon.counters)
 

@@ -81,7 +81,7 @@ def test_text_has_the_daemon_and_its_counters(daemon):
     text = status_text(daemon.home, RUNNING)
     assert f"The daemon of {daemon.home} runs (pid {daemon.facts()['pid']})." in text
     assert f"version      {__version__}, mode non-fips" in text
-    assert f"worker       pid {daemon.server()}, replaced 0 times" in text
+    assert f"worker       pid {daemon.server()}, restarts: 0" in text
     assert "TLS          not listening" in text
     assert " 0 refused, 0 malformed" in text
     row = next(line.split() for line in text.splitlines() if line.split()[:1] == ["random"])
@@ -185,7 +185,7 @@ def test_restart_is_counted_and_keeps_the_counters(pristine_home):
         assert status["restarts"] == 1
         assert status["requests"]["info"]["succeeded"] > before["requests"]["info"]["succeeded"] >= 5
         assert status["connections"] <= 1
-        assert "1 replaced" in status_text(daemon.home, RUNNING)
+        assert "restarts: 1" in status_text(daemon.home, RUNNING)
         assert samples(status_text(daemon.home, RUNNING, "--prometheus"))["hsmbridge_worker_restarts_total", ()] == 1
 
 
