@@ -157,7 +157,7 @@ def test_a_client_names_the_command_that_starts_the_daemon_of_another_release(cl
     printed = getattr(clients, client)(home, HSMBRIDGE_COMMAND=str(command))
 
     assert f"is {OTHER}. " in printed
-    assert f"Its next daemon comes from the command {command}." in printed
+    assert f"The next daemon comes from the command {command}." in printed
 
 
 def test_a_configured_library_shows_the_message_beside_its_log(clients, served):
