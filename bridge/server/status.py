@@ -59,7 +59,7 @@ HSM_METRICS = {
 class State(Enum):
     """The states of a daemon."""
 
-    RUNNING = "running"  # also if it is of another release, and so refuses this command
+    RUNNING = "running"
     NOT_ANSWERING = "not answering"
     STOPPED = "stopped"
 
@@ -76,11 +76,7 @@ class Status:
     seconds: float = 0.0  # from connecting to the answer
     counters: Snapshot | None = None  # None if it is stopped
     contents: Contents | None = None  # of the home; None if it cannot be read
-
-    @property
-    def is_other_release(self) -> bool:
-        """Whether it runs, and refuses this release. ``problem`` then has the remedy."""
-        return self.state is State.RUNNING and not self.info
+    is_other_release: bool = False  # it refuses this command; ``problem`` has both releases and the remedy
 
     @property
     def hsm_metrics(self) -> dict[str, int]:
@@ -133,18 +129,19 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
         return Status(home, State.STOPPED, contents=_contents(home))
 
     facts, problem = _read_record(home / RECORD)
+    info = {}
+    state = State.RUNNING
+    is_other_release = False
+
     began = real_time.monotonic()
     try:
         info = _request_info(str(facts.get("socket") or home / SOCKET), timeout)
-        state = State.RUNNING
     except _OtherRelease:
-        info = {}
-        state = State.RUNNING
+        is_other_release = True
         problem = mismatch_of_daemon(home, release_in_record(facts)).message
     except _NoAnswer as error:
         if not is_served(home):  # it has just ended
             return Status(home, State.STOPPED, contents=_contents(home))
-        info = {}
         state = State.NOT_ANSWERING
         problem = str(error)
     seconds = real_time.monotonic() - began
@@ -155,7 +152,7 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     except (OSError, HsmError) as error:
         if not problem:
             problem = f"Its numbers cannot be read: {error}"
-    return Status(home, state, problem, facts, info, seconds, counters, _contents(home))
+    return Status(home, state, problem, facts, info, seconds, counters, _contents(home), is_other_release)
 
 
 def _contents(home: Path) -> Contents | None:
@@ -195,7 +192,7 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
     except OSError as error:
         raise _NoAnswer(f"It cannot be reached on {path}: {error.strerror or error}.") from None
 
-    if not (isinstance(info, dict) and info):
+    if not isinstance(info, dict):
         raise _NoAnswer(_NOT_A_DAEMON)
     return {str(name): str(value) for name, value in info.items()}
 

@@ -86,8 +86,10 @@ def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, o
         if own_notation:
             note_finding(session, "other-notations", own_notation)
 
-        arguments = filter.one(session), wrapping.mechanism, wrapped, template, parameter, values["approval"]
-        handle = session.unwrap(*arguments, users, quorum)
+        key = filter.one(session)
+        handle = session.unwrap(
+            key, wrapping.mechanism, wrapped, template, parameter, values["approval"], users, quorum
+        )
         return {"key": new_key_json(session, handle)}
 
 

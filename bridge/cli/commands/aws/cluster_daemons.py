@@ -36,9 +36,7 @@ def wait_for_hsms(home: Path) -> None:
         _warn(f"An HSM of {cluster.name} does not answer at its address", cluster / LOG)
 
     for cluster in served:
-        if _holds(_is_other_release, cluster):
-            mismatch = mismatch_of_daemon(cluster, release_in_record(running_record(cluster)))
-            click.echo(f"hsmbridge: {printable(mismatch.message)}", err=True)
+        _warn_of_other_release(cluster)
 
 
 def _wait_for_all(clusters: Sequence[Path], is_ready: Callable[[Path], bool], seconds: float) -> Sequence[Path]:
@@ -66,11 +64,6 @@ def _has_daemon(cluster: Path) -> bool:
     return bool(running_record(cluster))
 
 
-def _is_other_release(cluster: Path) -> bool:
-    record = running_record(cluster)
-    return bool(record) and record.get("protocol") != PROTOCOL
-
-
 def _listens_for_all_hsms(cluster: Path) -> bool:
     record = running_record(cluster)
     listening = set(record.get("listen", ()))
@@ -83,6 +76,13 @@ def _listens_for_all_hsms(cluster: Path) -> bool:
 
 def _warn(problem: str, log: Path) -> None:
     click.echo(f"hsmbridge: {printable(problem)}. For the reason, see {printable(log)}.", err=True)
+
+
+def _warn_of_other_release(cluster: Path) -> None:
+    record = running_record(cluster)
+    if record and record.get("protocol") != PROTOCOL:
+        mismatch = mismatch_of_daemon(cluster, release_in_record(record))
+        click.echo(f"hsmbridge: {printable(mismatch.message)}", err=True)
 
 
 def stop_daemons(home: Path) -> None:
