@@ -162,8 +162,8 @@ LIBRARIES: Sequence[LibraryRemedy] = (
     LibraryRemedy(
         ("org.eclipse.jetty.",),
         _SEARCHES,
-        "Let `getKeyStore` of Jetty's `SslContextFactory.Server` return a copy of the certificates. Jetty then keeps "
-        "its trust store, which it ignores after `setSslContext`",
+        "Use the manual's class `HsmSslContextFactory` in place of Jetty's `SslContextFactory.Server`. It keeps "
+        "Jetty's trust store, which `setSslContext` does not",
         "jetty",
     ),
     LibraryRemedy(
