@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import StrEnum
+from functools import reduce
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
@@ -71,6 +72,25 @@ def strictness_from_env() -> Strictness:
         HsmError: as :func:`strictness_of`.
     """
     return strictness_of(setting(VARIABLE))
+
+
+def stated_strictness(option: str | None = None) -> Strictness | None:
+    """Return the stricter of the levels that an option and the variable state; None if both are empty.
+
+    Raises:
+        HsmError: as :func:`strictness_of`.
+    """
+    levels = [strictness_of(text) for text in (option, setting(VARIABLE)) if text]
+    return reduce(Strictness.or_stricter, levels) if levels else None
+
+
+def new_cluster_strictness(option: str | None = None) -> Strictness:
+    """Return the level of a cluster that is being created: it is strict, unless the user states otherwise.
+
+    Raises:
+        HsmError: as :func:`strictness_of`.
+    """
+    return stated_strictness(option) or Strictness.ON
 
 
 def short_detail(detail: str) -> str:
