@@ -152,12 +152,12 @@ def test_a_failed_call_has_its_message_once():
 
 
 def test_an_inferred_failure_is_named_right_under_the_verdict():
-    report = report_of(SIGNED | {Observation("provider-by-key-ec", "", "A.b(A.java:1)"): 1})
+    report = report_of(SIGNED | {Observation("kept-login", "", "A.b(A.java:1)"): 1})
     verdict, doubt, *_ = lines(report)
 
     assert (report["verdict"], verdict) == ("passes", "hsmbridge: Nothing was used that AWS is known to refuse.")
     assert "AWS may fail" in doubt
-    assert "provider-by-key-ec" in doubt
+    assert "kept-login" in doubt
     assert doubt.strip() in list(markdown_lines(report))[:3]
     assert "AWS may fail" not in text_of(SIGNED | {Observation("null-encoding"): 1})
 
@@ -174,9 +174,9 @@ def test_an_inferred_failure_is_named_right_under_the_verdict():
     ],
 )
 def test_the_remedy_is_for_whoever_makes_the_call(place, remedy):
-    (note,) = report_of({Observation("provider-by-key-ec", "", place): 1})["notes"]
+    (finding,) = report_of({Observation("provider-by-key-ec", "", place): 1})["may-be-refused"]
 
-    assert remedy in note["remedy"]
+    assert remedy in finding["remedy"]
 
 
 def test_markdown_of_an_empty_run_has_the_notes_that_may_explain_it():

@@ -108,7 +108,7 @@ def test_a_handled_refusal_takes_one_line():
 
 
 def test_a_pass_in_markdown_is_short_too():
-    notes = [Observation(name, "", PLACE) for name in ("provider-by-key-ec", "null-encoding", "label-in-use")]
+    notes = [Observation(name, "", PLACE) for name in ("kept-login", "null-encoding", "label-in-use")]
     assert len(list(markdown_lines(report(*ORDINARY, *notes)))) <= 14
 
 

@@ -15,7 +15,6 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_an
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
-from bridge.store.home.stored_counts import read_uses
 from provider.accounts import daemon_if_needed
 from provider.certificates import authority, issue
 from support.engine.samples import P256, Template, software_rsa
@@ -80,7 +79,6 @@ def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *pl
         assert process.returncode == 0, err
         assert out == ""
         assert err == ""
-        assert "provider-by-key-ec" not in {use.name for use in read_uses(home)}, "AWS documents TLS with EC keys"
 
 
 def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:

@@ -9,15 +9,24 @@ ML_DSA_IN_TOOLS = (
     "`hsmbridge certificate`, which AWS lacks, then makes its first certificate"
 )
 
+IN_TLS = "TLS"
+"""The detail of ``provider-by-key-ec`` if the JDK's TLS has made the call."""
+
+_PREFER_FOR_TLS = (
+    "For TLS, use an RSA key, or set the security property `jdk.security.provider.preferred` to "
+    "`Signature.SHA256withECDSA:CloudHSM, Signature.SHA384withECDSA:CloudHSM, Signature.SHA512withECDSA:CloudHSM`"
+)
+
 RULES = (
     FindingRule(
         name="provider-by-key-ec",
-        effect=Effect.TELL,
+        effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        brief="An EC key is used without naming the provider, which probably fails with AWS",
-        use="signs or derives with an EC key of the HSM, and names no provider, other than in the JDK's TLS",
-        at_aws="probably fails, if the JDK gives the key to SunEC",
+        use="names no provider for an EC key of the HSM, so that the JDK offers the key to SunEC before CloudHSM",
+        at_aws="SunEC takes the key, and then fails. The JDK's TLS makes the same call, although AWS's guide "
+        "mentions TLS with EC keys",
         remedy="Pass the provider to `getInstance`",
+        remedies={IN_TLS: _PREFER_FOR_TLS},
         fact="java/EcdsaWithoutProvider.java",
         by_way={Way.JDK_TOOL: "Use a key that was made with `-keyalg RSA`"},
     ),

@@ -44,6 +44,11 @@ public record KeyRead(
   private static final Pattern WITH_KEY =
       Pattern.compile("javax\\.crypto\\.(Cipher|Mac|KeyAgreement)|java\\.security\\.Signature.*");
 
+  /** Returns whether the provider is the JDK's for elliptic curves. */
+  public boolean isBySunEc() {
+    return entry.startsWith("sun.security.ec.");
+  }
+
   /** Returns the read that the caller is making; nothing for the program, and for our own SPIs. */
   public static Optional<KeyRead> ofOtherProvider() {
     List<StackFrame> stack = Frames.walk(KeyRead::nearest);

@@ -61,9 +61,9 @@ public final class ProviderSelectionGuard {
     KeyOrigin.workWith(key);
     noteIfUnregistered(key, read.get());
 
-    // AWS documents TLS with EC keys, where nobody can name a provider.
-    if (key instanceof ECPrivateKey && !read.get().isForTls()) {
-      key.connection.recordFinding("provider-by-key-ec", "");
+    // AWS's keys do not refuse SunEC, which accepts one without reading its secret number.
+    if (key instanceof ECPrivateKey && read.get().isBySunEc()) {
+      key.connection.recordFinding("provider-by-key-ec", read.get().isForTls() ? "TLS" : "");
     }
 
     throw ExceptionMapping.undeclared(
