@@ -40,11 +40,12 @@ from bridge.aws.iam.service import Iam
 from bridge.aws.iam.sts import Sts
 from bridge.aws.kms import Kms
 from bridge.aws.request_filter import RequestFilter, is_private
+from bridge.aws.state import open_state
 from bridge.engine import HsmError
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.layout import SERVICE, folders_with_strictness, home_strictness, set_strictness
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system.process_privacy import forget_secrets
 
@@ -76,7 +77,7 @@ class Options(NamedTuple):
     asymmetric_key_stores: bool = False
     test_credentials: bool = False
     foreground: bool = False  # the clusters' daemons also log to standard error
-    as_aws: Strictness = Strictness.OFF  # LIMITS implies realistic
+    as_aws: Strictness | None = None  # for the whole home; None leaves it as it is
     any_principal: bool = False
     ready: bool = False  # its users expect a cluster that answers at once
     in_threads: bool = False  # this process serves the clusters too
@@ -84,9 +85,7 @@ class Options(NamedTuple):
 
 def create_services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
     """Create the services of the default home, by botocore's names."""
-    delays = AT_ONCE
-    if options.realistic or options.as_aws is Strictness.LIMITS:
-        delays = REALISTIC
+    delays = REALISTIC if _is_realistic(home, options) else AT_ONCE
 
     outside = None
     if options.listen and options.hsm_ports:
@@ -94,7 +93,6 @@ def create_services(home: Path, records: Records, trail: TrailFile, options: Opt
 
     homes = Homes(home)
     daemons = _daemons(options)
-    daemons.set_strictness(homes.initialized_homes())
     homes.before_drop.append(daemons.release)
 
     clusters = CloudHsm(records, homes, first_place(records), delays, daemons, outside)
@@ -114,10 +112,14 @@ def create_services(home: Path, records: Records, trail: TrailFile, options: Opt
     }
 
 
+def _is_realistic(home: Path, options: Options) -> bool:
+    return options.realistic or home_strictness(home / SERVICE) is Strictness.LIMITS
+
+
 def _daemons(options: Options) -> Daemons:
     if options.in_threads:
-        return DaemonThreads(options.as_aws)
-    return DaemonProcesses(options.as_aws, foreground=options.foreground)
+        return DaemonThreads()
+    return DaemonProcesses(foreground=options.foreground)
 
 
 def launcher(home: Path, options: Options) -> Launcher:
@@ -131,7 +133,11 @@ class Interfaces:
 
     def __init__(self, home: Path, address: Address, options: Options) -> None:
         folder = home / SERVICE
-        self._records = Records(folder / DATABASE)
+        self._records = open_state(home)
+        if options.as_aws:
+            for each in folders_with_strictness(home):
+                set_strictness(each, options.as_aws)
+
         self._trail = TrailFile(folder / TRAIL)
         self.services = create_services(home, self._records, self._trail, options)
         self._observations = StoredCounts(folder)
@@ -142,7 +148,7 @@ class Interfaces:
             faults.inject(service, operation)
 
         now = Clock(self._records).now
-        findings = Findings(self._observations, options.as_aws, now, options.any_principal)
+        findings = Findings(self._observations, partial(home_strictness, folder), now, options.any_principal)
         identities = Identities(self._records, tests=options.test_credentials)
         api = Api(self.services, identities, now, self._trail.record, before_call, findings)
 
@@ -171,7 +177,7 @@ class _Server:
         self._options = options
 
         published_address()  # report a malformed variable now, not with each request
-        with closing(Records(folder / DATABASE)) as records:
+        with closing(open_state(home)) as records:
             self._lock = HomeLock(folder, DATABASE)
             try:
                 # In a container, a killed server had the same process ID as this one.
@@ -224,11 +230,10 @@ class _Server:
         return new_server_info(
             url,
             variables,
-            realistic=self._options.realistic,
+            realistic=_is_realistic(self._home, self._options),
             asymmetric_key_stores=self._options.asymmetric_key_stores,
             test_credentials=self._options.test_credentials,
             foreground=self._options.foreground,
-            as_aws=self._options.as_aws,
             any_principal=self._options.any_principal,
             ready=self._options.ready,
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 import warnings
+from collections.abc import Sequence
 from typing import Any
 
 import click
@@ -16,6 +17,7 @@ from bridge.cli.terminal.loading import OWNS_PROCESS
 from bridge.cli.terminal.output import readable_usage, watched_output
 from bridge.cli.terminal.verbs import GROUPS, VERBS, Verbs
 from bridge.system.process_privacy import hide_variables
+from bridge.system.streams import is_terminal
 from bridge.typing_override import override
 
 click.Context.formatter_class = Help
@@ -66,6 +68,15 @@ class _Command(Verbs):
         formatter.write_text(_EPILOG)
 
     @override
+    def main(self, args: Sequence[str] | None = None, *more: Any, **extra: Any) -> Any:
+        try:
+            return super().main(args, *more, **extra)
+        except BaseException as error:
+            if not isinstance(error, SystemExit) or error.code:
+                _print_dead_end(sys.argv[1:] if args is None else args)
+            raise
+
+    @override
     def make_context(self, *args: Any, **extra: Any) -> click.Context:
         with readable_usage():
             return super().make_context(*args, **extra)
@@ -95,6 +106,21 @@ class _Command(Verbs):
                 raise
             click.echo(f"hsmbridge: {message}", err=True)
             ctx.exit(1)
+
+
+def _print_dead_end(arguments: Sequence[str]) -> None:
+    """Keep a script from the real AWS after ``hsmbridge aws`` has failed. Nothing evaluates a terminal's output."""
+    words = list(arguments)
+    while words and words[0].startswith("-"):
+        del words[: 2 if words[0] in ("--home", "--cluster-id") else 1]
+    if words[:1] != ["aws"] or is_terminal(sys.stdout):
+        return
+
+    from bridge.cli.commands.aws.command import aws
+    from bridge.cli.commands.aws.dead_end import dead_end
+
+    for line in dead_end(words[1:], aws.commands):
+        click.echo(line)
 
 
 @click.group(cls=_Command, context_settings=SETTINGS)

@@ -88,8 +88,8 @@ class Application(ObjectCalls, Operations):
         return [*row.sizes, row.flags]
 
     def callback(self, _session: int) -> None:
-        """Record a session with a callback; the module knows the strict mode's refusal by its code."""
-        self._record_finding("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
+        """Record a session with a callback, which the module accepts only with ``standard``."""
+        self._record_finding("standard-sessions", "a callback")
 
     def refused(self, _session: int, name: str, detail: str) -> None:
         """Record a call that the module has refused by itself."""

@@ -78,7 +78,7 @@ class KeyCalls(Calls):
     def _without_implicit_uses(self, wanted: Attributes, template: Iterable[object]) -> Attributes:
         """In the strict mode, let a secret key that is not generated sign and verify only if its template says so."""
         is_secret = wanted.get(Attribute.CLASS) == ObjectClass.SECRET_KEY
-        if not is_secret or not self._session.strictness.refuses("secret-usage"):
+        if not is_secret or not self._is_refused("secret-usage"):
             return wanted
 
         unnamed_uses = {Attribute.SIGN, Attribute.VERIFY} - _named(template)
@@ -89,7 +89,7 @@ class KeyCalls(Calls):
         """Refuse a template in the strict mode before the block makes its key; else record it once the key is made."""
         accepted = []
         for finding in findings:
-            if self._session.strictness.refuses(finding.row):
+            if self._is_refused(finding.row):
                 self._record_finding(*finding)
             accepted.append(finding)
 
@@ -99,7 +99,7 @@ class KeyCalls(Calls):
 
     def _require_plain_ecdh(self, wanted: Attributes) -> None:
         """Refuse ECDH without a KDF where CloudHSM's library does; with ``standard`` the engine checks the setting."""
-        if not self._session.settings.ecdh_without_kdf and not self._wants_standard:
+        if not self._session.settings.ecdh_without_kdf and not self._standard:
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "ECDH without a KDF is off: use one of CloudHSM's KDFs, or switch it on with "
@@ -130,7 +130,7 @@ class KeyCalls(Calls):
         denied: set[Attribute] = set()
         if call is not Call.GENERATE:  # AWS has the defaults of a secret key only for generated ones
             denied |= {use for use, allowed in defaults.items() if allowed}
-        if self._wants_standard:
+        if self._standard:
             denied |= {use for use, allowed in defaults.items() if not allowed}
         if implicit := denied - _named(template):
             self._keys.implicit_uses[key] = implicit

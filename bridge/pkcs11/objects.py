@@ -172,7 +172,7 @@ class ObjectCalls(KeyCalls):
 
         Nothing is recorded: tools and libraries try one attribute after another, and go on without those that lack.
         """
-        if not self._session.strictness.refuses("unsupported-read"):
+        if not self._is_refused("unsupported-read"):
             return False
         kind = kind_of(attributes[Attribute.CLASS], attributes[Attribute.KEY_TYPE])
         return kind is not None and not is_readable(kind, self._numbers.attributes.get(number, number))

@@ -13,10 +13,11 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Sessio
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
+from bridge.engine.findings.rules.pkcs11 import RULES
 from bridge.engine.findings.rules.refusals import restated
+from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.rules.ways import pkcs11_place
-from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
@@ -43,6 +44,7 @@ KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 READ_WRITE_BIT = 1  # in the number of a session
 
 _ONLY_PATH = 1
+_ALLOWED_BY_STANDARD = frozenset(rule.name for rule in RULES if rule.effect is Effect.REFUSE)
 _STANDARD_KDFS = range(Ckd.SHA1_KDF, Ckd.SHA512_KDF + 1)
 
 
@@ -100,8 +102,7 @@ class Calls:
                 finding=NO_FINDING,
             )
 
-        self._wants_standard = "standard" in behavior
-        self._standard = self._wants_standard and self._session.strictness is Strictness.OFF
+        self._standard = "standard" in behavior
         self._stores_certificates = self._standard or "certificates" in behavior
         self._mechanisms = mechanisms.MECHANISMS
         if self._standard:
@@ -147,13 +148,13 @@ class Calls:
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Record what PKCS#11 allows and AWS does not, and refuse it unless the program runs with ``standard``."""
-        if self._wants_standard:
-            self._record_finding(name, detail, code)
-            return
+        if not self._standard:
+            raise HsmError(code, f"{message} HSMBRIDGE_PKCS11=standard allows it.", finding=name, detail=detail)
+        self._record_finding(name, detail)
 
-        if self._session.strictness is Strictness.OFF:
-            message += " HSMBRIDGE_PKCS11=standard allows it."
-        raise HsmError(code, message, finding=name, detail=detail)
+    def _is_refused(self, name: str) -> bool:
+        """Return whether the strict mode refuses a finding of PKCS#11 to this program."""
+        return not self._standard and self._session.strictness.refuses(name)
 
     def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
         """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
@@ -169,7 +170,7 @@ class Calls:
     def _record_use(self, key: int, use: Attribute) -> None:
         """Record a finding if a key is used in a way that its template did not name."""
         if use in self._keys.implicit_uses.get(key, ()):
-            row = "standard-usage" if self._wants_standard else "secret-usage"
+            row = "standard-usage" if self._standard else "secret-usage"
             self._record_finding(row, f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
 
     def _state(self, session: int) -> SessionState:
@@ -271,6 +272,8 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     # The finding clear-keys is the JCE's; PKCS#11 records secret-value instead.
     rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
     rules["place"] = pkcs11_place(_program_name(options))
+    if "standard" in _words(options, "behavior"):
+        rules["allowed"] = _ALLOWED_BY_STANDARD
 
     for word in words:
         name, _, value = word.partition("=")

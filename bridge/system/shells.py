@@ -16,6 +16,7 @@ class Shell:
 
     prompt = "$"
     continuation = "\\"
+    failure = "false"  # not `exit`, which would close the user's terminal
     random_password = '"$(openssl rand -hex 12)"'  # noqa: S105 - an expression that makes one
 
     def quote(self, text: str) -> str:
@@ -72,6 +73,7 @@ class PowerShell(Shell):
 
     prompt = "PS>"
     continuation = "`"
+    failure = "throw 'hsmbridge has failed.'"
     random_password = "(New-Guid).ToString('N')"  # noqa: S105 - likewise
 
     def quote(self, text: str) -> str:

@@ -21,7 +21,7 @@ def recording(
     clear_uses(folder)
     customer.clock.move(60)
     with closing(StoredCounts(folder)) as uses:
-        customer.api.findings = Findings(uses, strictness, customer.clock)
+        customer.api.findings = Findings(uses, lambda: strictness, customer.clock)
         try:
             yield lambda: {use[:2]: count for use, count in read_uses(folder).items() if use.name in FINDINGS}
         finally:

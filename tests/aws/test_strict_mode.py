@@ -97,7 +97,7 @@ def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer):
 
 def test_first_user_is_not_new(customer):
     with closing(StoredCounts(customer.folder)) as uses:
-        customer.api.findings = Findings(uses, OFF, customer.clock)
+        customer.api.findings = Findings(uses, clock=customer.clock)
         customer.cloudhsm.describe_clusters()
     assert read_uses(customer.folder) == Counter()
 

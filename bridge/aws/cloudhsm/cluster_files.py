@@ -30,7 +30,9 @@ from bridge.store.disk.layout import (
     MASTER_KEY,
     SERVICE,
     TOKEN_SERIAL,
+    home_strictness,
     initialized_homes,
+    strictness_files,
 )
 from bridge.store.disk.private_files import draft_of, make_folder, replace_file, sync
 from bridge.store.disk.sqlite import DATABASE
@@ -112,8 +114,12 @@ class Homes:
                 mode=mode,
                 hsm_type=hsm_type,
                 membership=hsm,
-                files={f"{IDENTITY}/": b"", f"{IDENTITY}/{KEY}": key()},
+                files={f"{IDENTITY}/": b"", f"{IDENTITY}/{KEY}": key(), **self._strictness_files()},
             )
+
+    def _strictness_files(self) -> dict[str, bytes]:
+        """Return the files that make a new cluster as strict as the API."""
+        return strictness_files(home_strictness(self.home / SERVICE))
 
     def identity(self, cluster: str, name: str) -> bytes:
         """Read a file of a cluster's identity."""
@@ -208,7 +214,7 @@ class Homes:
             if record[0] == SETTINGS_NAME:
                 records[index] = settings
 
-        files = dict(found.files)
+        files = {**found.files, **self._strictness_files()}
         if serial:
             files[TOKEN_SERIAL] = serial
 

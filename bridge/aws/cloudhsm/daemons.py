@@ -7,12 +7,11 @@ import os
 import subprocess
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from bridge.engine import HsmError
-from bridge.engine.findings.strict_mode import Strictness
 from bridge.pkcs11 import INTERFACE
 from bridge.runtime import own_command
 from bridge.server.control import stop_if_on_demand, wait_until_answering
@@ -21,7 +20,6 @@ from bridge.server.home_lock import AlreadyServed, is_served
 from bridge.server.listeners import Address
 from bridge.server.threaded_daemon import ThreadedDaemon
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import home_strictness, set_strictness
 from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
@@ -34,30 +32,19 @@ _IDLE_EXIT_SECONDS = 24 * 60 * 60  # ends a daemon whose server was killed
 class Daemons(ABC):
     """Starts missing daemons, and stops those that no user started."""
 
-    def __init__(self, as_aws: Strictness) -> None:
-        self._as_aws = as_aws
+    def __init__(self) -> None:
         self._homes: Mapping[Path, Address | None] = {}
         self._failed: dict[Path, float] = {}
 
     def serve(self, homes: Mapping[Path, Address | None]) -> None:
         """Make sure that each home is served at its address, or for None at its HSMs' addresses."""
         self._homes = homes
-        self.set_strictness(homes)
         for home, address in homes.items():
             if not is_served(home) and not self._has_just_failed(home):
                 self._start(home, address)
 
     def _has_just_failed(self, home: Path) -> bool:
         return home in self._failed and time.monotonic() - self._failed[home] < _RETRY_SECONDS
-
-    def set_strictness(self, homes: Iterable[Path]) -> None:
-        """Give homes the server's strictness, for all their clients."""
-        for home in homes:
-            if home_strictness(home) is not self._as_aws:
-                if self._as_aws is Strictness.OFF:
-                    _log.warning("a cluster is no longer strict, because this server is not", extra={"home": str(home)})
-                with translate_errors(home):
-                    set_strictness(home, self._as_aws)
 
     @abstractmethod
     def _start(self, home: Path, address: Address | None) -> None:
@@ -81,8 +68,8 @@ class Daemons(ABC):
 class DaemonProcesses(Daemons):
     """Each daemon is a process of its own. With ``foreground`` they log to stderr."""
 
-    def __init__(self, as_aws: Strictness, *, foreground: bool) -> None:
-        super().__init__(as_aws)
+    def __init__(self, *, foreground: bool) -> None:
+        super().__init__()
         self._foreground = foreground
         self._children: list[subprocess.Popen[bytes]] = []
 
@@ -131,8 +118,8 @@ class DaemonProcesses(Daemons):
 class DaemonThreads(Daemons):
     """Each daemon is a few threads of this process, and ends with it."""
 
-    def __init__(self, as_aws: Strictness) -> None:
-        super().__init__(as_aws)
+    def __init__(self) -> None:
+        super().__init__()
         self._running: dict[Path, ThreadedDaemon] = {}
 
     @override

@@ -167,11 +167,10 @@ class Visit(NamedTuple):
             authorize(self.cloudhsm, call._replace(params={"ClusterId": each}, place=place))
 
     def strictness(self, cluster: str | None = None) -> Strictness:
-        """Return the strict mode of the server, or of a cluster, which may be stricter."""
-        of_server = self.api.findings.strictness
+        """Return the strict mode of a cluster, or else of the API."""
         if cluster is None:
-            return of_server
-        return of_server.or_stricter(home_strictness(self.homes.folder(cluster)))
+            return self.api.findings.strictness()
+        return home_strictness(self.homes.folder(cluster))
 
     def span(self) -> str:
         """Return the name of the selected time range; by default an hour."""

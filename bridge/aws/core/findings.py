@@ -27,7 +27,7 @@ class Findings:
     """One server's uses of the findings in :mod:`bridge.engine.findings.rules`. Thread-safe."""
 
     observations: ObservationCounts = NO_COUNTS
-    strictness: Strictness = Strictness.OFF
+    strictness: Callable[[], Strictness] = lambda: Strictness.OFF  # a command can change it while the server runs
     clock: Callable[[], float] = time.time
     any_principal: bool = False
 
@@ -51,7 +51,7 @@ class Findings:
         Raises:
             AwsError: with ``code``, if strict mode refuses the use.
         """
-        strictness = self.strictness if code else Strictness.OFF
+        strictness = self.strictness() if code else Strictness.OFF
         try:
             record_finding(self.observations, strictness, name, detail)
         except HsmError as error:
@@ -64,15 +64,16 @@ class Findings:
         """Refuse a nonexistent user or role, unless any principal is allowed.
 
         Raises:
-            AwsError: with AWS's ``code`` and ``text``, if ``any_principal`` is off or strict mode refuses it.
+            AwsError: with AWS's ``code`` and ``text``, if ``any_principal`` is off.
         """
         if not self.any_principal:
-            remedy = "add it first with `hsmbridge aws add-role` or `add-user`"
-            if self.strictness is Strictness.OFF:
-                remedy += f", or start the server with --any-principal or {ANY_PRINCIPAL}=true"
-            raise AwsError(code, f"{text}. There is no {principal}: {remedy}.")
+            raise AwsError(
+                code,
+                f"{text}. There is no {principal}: add it first with `hsmbridge aws add-role` or `add-user`, "
+                f"or start the server with --any-principal or {ANY_PRINCIPAL}=true.",
+            )
 
-        self.use("any-principal", principal.partition("::")[2], code, text)
+        self.use("any-principal", principal.partition("::")[2])
 
     def expect(self, change: str, seconds: float) -> None:
         """Note a change that ends at once here, and takes AWS this long. Its name is often the resource's ID."""

@@ -18,10 +18,10 @@ from bridge.contract.release import PROTOCOL, RELEASE, release_in_record
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import SERVICE, options_for_hsm
+from bridge.store.disk.layout import SERVICE, SERVICE_DATABASE, options_for_hsm
 from bridge.store.disk.private_files import make_folder
 
-DATABASE = "state.db"
+DATABASE = SERVICE_DATABASE
 CREDENTIALS = "credentials"
 TRAIL = "cloudtrail.jsonl"
 
@@ -38,7 +38,6 @@ class Switches(TypedDict, total=False):
     asymmetric_key_stores: bool
     test_credentials: bool
     foreground: bool
-    as_aws: str  # a value of Strictness
     any_principal: bool
     ready: bool
 

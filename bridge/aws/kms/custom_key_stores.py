@@ -332,11 +332,10 @@ class KeyStores(KmsBase):
         if "CustomKeyStoreId" not in call.params:
             return {}
         if spec != SYMMETRIC:
-            message = f"KeySpec {spec} is not supported for Origin {call.params['Origin']}"
             fits = SPECS[spec].is_pair and ENCAPSULATE not in SPECS[spec].algorithms  # CloudHSM has no ML-KEM
             if not (self.asymmetric and fits and call.params["Origin"] != EXTERNAL):
-                raise unsupported(f"{message}.")
-            call.findings.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
+                raise unsupported(f"KeySpec {spec} is not supported for Origin {call.params['Origin']}.")
+            call.findings.use("key-pairs-in-key-store", spec)
 
         self.clusters.run_due_tasks(call.now)
         store = self.find_store(call)

@@ -6,6 +6,7 @@ import os
 import secrets
 from collections.abc import Iterator
 from contextlib import closing
+from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 
@@ -23,22 +24,23 @@ from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.options import AnySpelling, file_option
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.cluster import Cluster, backups
+from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import default_size, new_cluster_strictness
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.quoting import printable
 from bridge.store import require_no_home
 from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
-from bridge.store.disk.layout import MASTER_KEY, option_for_home, outer_home
+from bridge.store.disk.layout import MASTER_KEY, option_for_home, outer_home, strictness_files
 from bridge.store.disk.private_files import require_private
 from bridge.store.home.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline
 
 _PASSPHRASE = "HSMBRIDGE_BACKUP_PASSPHRASE"  # noqa: S105 - the name of a variable
-_ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE)
+_VARIABLES = ("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE)
 
 
-@click.command("backup", cls=HomeCommand, epilog=_ENVIRONMENT)
+@click.command("backup", cls=HomeCommand, epilog=environment(*_VARIABLES))
 @click.argument("file", type=click.Path(path_type=Path))
 @file_option("--key-file", text="Encrypt with this file instead of a passphrase. A missing file is generated.")
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
@@ -50,8 +52,8 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
     A backup is a copy of the running HSM with the most keys. It lacks the users that this HSM missed, so first check
     that `hsmbridge user list` shows full coverage.
 
-    AWS makes no backups on request, so the report lists this command. AWS's API and the console show only the automatic
-    backups of `hsmbridge aws`.
+    AWS makes no backups on request, so the report has a note on this command. AWS's API and the console show only
+    the automatic backups of `hsmbridge aws`.
 
     Example:
       hsmbridge cluster backup monday.backup
@@ -89,7 +91,7 @@ def _explain_backup(file: Path, home: Path) -> Iterator[str]:
         )
 
 
-@click.command("restore", cls=HomeCommand, epilog=_ENVIRONMENT)
+@click.command("restore", cls=HomeCommand, epilog=environment(*_VARIABLES, "HSMBRIDGE_AS_AWS"))
 @click.argument("file", type=click.Path(path_type=Path))
 @file_option("--key-file", text="The key file of the backup, if it was made with one.")
 @click.option("--mode", type=AnySpelling(Mode), help="Refuse a backup of another mode.")
@@ -98,15 +100,14 @@ def _explain_backup(file: Path, home: Path) -> Iterator[str]:
 def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str | None, sealed: bool) -> object:
     """Create a clone of a cluster from the backup in FILE.
 
-    The clone is a new cluster with one HSM, in an empty or new folder. It starts with the same users, passwords, keys
-    and policies, and is independent from then on.
+    The clone is a new cluster, in an empty or new folder: strict and with two HSMs, unless HSMBRIDGE_AS_AWS is false.
+    It starts with the same users, passwords, keys and policies, and is independent from then on.
 
     It gets its own master key and HSM identifiers, but keeps the TLS certificates, so clients need only its address.
     On a machine with another name, run `hsmbridge certs renew --host NAME` afterwards.
 
     Example:
       hsmbridge cluster restore --home /srv/hsm-2 monday.backup
-      hsmbridge cluster add-hsm --home /srv/hsm-2
     """
     home = new_home()
     require_no_home(home)
@@ -154,9 +155,14 @@ def clone(folder: Path, sealed: bool) -> dict[str, object]:
 
 
 def _restore_into(snapshot: Backup, home: Path, passphrase: str | None) -> dict[str, object]:
+    strictness = new_cluster_strictness()
+    files = {**snapshot.files, **strictness_files(strictness)}
     with exit_on_signals(), progress_line() as progress:
-        backups.restore(snapshot, home, passphrase, progress)
-    write_command(home)
+        backups.restore(replace(snapshot, files=files), home, passphrase, progress)
+        write_command(home)
+        with closing(Cluster(home, lambda: passphrase)) as cluster:
+            for _ in range(1, default_size(strictness)):
+                hsm_lifecycle.add(cluster)
     return {"home": str(home.absolute()), **_backup_json(snapshot)}
 
 

@@ -77,7 +77,7 @@ _hsm_argument = click.argument("hsm", metavar="HSM")
 @click.command("create", cls=HomeCommand, epilog=environment(*NEW_HOME))
 @new_home_options
 def create(**options: Any) -> dict[str, object]:
-    """Create a cluster. This is `hsmbridge init`, with two HSMs by default."""
+    """Create a cluster. This is `hsmbridge init`, with output in JSON."""
     with warn_if_hsm_changes():
         created = make_home(new_home(), default_hsms=2, **options)
     log_summary(created.plan, created.user)

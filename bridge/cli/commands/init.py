@@ -12,7 +12,7 @@ import click
 from bridge.cli.commands.jdk_tools import FIRST_KEY, FIRST_SIGNATURE
 from bridge.cli.session.explanation import warn_if_hsm_changes
 from bridge.cli.session.new_home import NEW_HOME, NewHome, make_home, new_home_options
-from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
+from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, new_strictness_options
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.options import file_option
 from bridge.client.machine_files import LEFT_OUT, LIBRARY, variables_of
@@ -28,12 +28,14 @@ _HELP = f"""Create an HSM with an admin, named admin, and a first crypto user.
 
 The home must be empty or new. User names consist of letters, digits and underscores; passwords have
 {MIN_PASSWORD_LENGTH} to {MAX_PASSWORD_LENGTH} characters. The HSM's master key is stored in a file that only you can
-read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by
-default, and strict mode applies to all programs until you delete the file as-aws in the home.
+read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted.
+
+The cluster is strict: it refuses what AWS is known to refuse. It has two HSMs, as AWS's client requires. With
+--as-aws=false it allows those calls, and only reports them. `hsmbridge strict` changes that later.
 
 Example:
   hsmbridge init
-  hsmbridge init --mode fips --hsms 2
+  hsmbridge init --mode fips --hsms 3
   hsmbridge init --twin users.json --twin keys.json --twin cluster.json
   hsmbridge init --properties src/test/resources/hsmbridge.properties
   hsmbridge init --hsm-type hsm1.medium
@@ -50,11 +52,11 @@ and without a prompt:
     text="Take cluster, users, keys and switches from the hsmbridge.properties of your tests. Options override it.",
 )
 @new_home_options
-@strict_options
+@new_strictness_options
 def init(properties: Path | None, **options: Any) -> None:
     """Create an HSM, and print the next steps."""
     with warn_if_hsm_changes():
-        created = make_home(default_home(), default_hsms=1, properties=read_properties(properties), **options)
+        created = make_home(default_home(), properties=read_properties(properties), **options)
 
     click.echo(_headline(created))
     _show_twin(created)

@@ -31,7 +31,7 @@ from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import AS_AWS, home_strictness, options_for_hsm, outer_home
+from bridge.store.disk.layout import home_strictness, options_for_hsm, outer_home
 
 # The same as systemctl's.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
@@ -106,7 +106,7 @@ def _production_notes(home: Path) -> Iterator[_Note]:
     with suppress(HsmError):
         strictness = home_strictness(home)
         if strictness is not Strictness.OFF:
-            sentence = f"The HSM is strict with all programs while {home / AS_AWS} exists."
+            sentence = f"It refuses what AWS refuses. `hsmbridge strict off{options_for_hsm(home)}` ends that."
             yield _Note("as-aws", strictness.value, sentence)
 
         uses = collect(home)

@@ -139,6 +139,9 @@ def note_sdk3(cluster: Cluster) -> None:
 
 def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") -> None:
     """Record a finding. ``usage_error`` is cloudhsm-cli's message for the word that it lacks."""
+    if name == "key-files" and not selection.tree_cli():
+        name = "own-options"  # only a call of cloudhsm-cli is a call that production would make
+
     try:
         if isinstance(hsm, Path):
             require_home(hsm)

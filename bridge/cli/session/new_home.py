@@ -19,9 +19,8 @@ from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, variables_of, write_options
 from bridge.cluster import Cluster
-from bridge.engine.findings.observations import NO_COUNTS
-from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
-from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.findings.strict_mode import Strictness, default_size, new_cluster_strictness, record_finding
+from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.installation import command_to_add, has_extra_aws
@@ -76,7 +75,7 @@ new_home_options = options(
         "--hsms",
         type=click.IntRange(1, MAX_HSMS),
         metavar="N",
-        help="Number of HSMs; by default 1, or 2 in strict mode and for `cluster create`.",
+        help="Number of HSMs; by default 2, or 1 for `init --as-aws=false`.",
     ),
     file_option(
         "--twin",
@@ -110,14 +109,20 @@ NEW_HOME = (
 
 
 def make_home(
-    home: Path, default_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **options: Any
+    home: Path,
+    default_hsms: int | None = None,
+    *,
+    sealed: bool,
+    keep_login: bool | None,
+    unactivated: bool,
+    **options: Any,
 ) -> NewHome:
     """Create a home from the values of :data:`new_home_options`.
 
     The home appears last, with all its files. So a process that is killed leaves a complete home, or none.
 
     Args:
-        default_hsms: the number of HSMs, unless an option, a twin or the strict mode sets it.
+        default_hsms: the number of HSMs, unless an option or a twin sets it; by default what the strict mode needs.
         sealed: protect the master key with a passphrase.
         keep_login: whether to save the passwords in the home. None asks the user, if there is a terminal.
         unactivated: set no password, and create no crypto user.
@@ -132,23 +137,14 @@ def make_home(
     if plan.kms_keys:
         plan = _with_possible_kms_keys(plan)
 
-    strictness = strictness_from_env()
-    if strictness is not Strictness.OFF:
-        default_hsms = MIN_KEY_COPIES
-    plan = replace(plan, hsms=plan.hsms or default_hsms)
-    if _is_new_hsm1(plan):
-        record_finding(NO_COUNTS, strictness, "hsm1-new")
+    strictness = new_cluster_strictness()
+    plan = replace(plan, hsms=plan.hsms or default_hsms or default_size(strictness))
 
     if not unactivated:
         return _make_activated(home, plan, strictness, sealed=sealed, keep_login=keep_login)
     if keep_login:
         raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
     return _make_unactivated(home, plan, strictness, sealed=sealed)
-
-
-def _is_new_hsm1(plan: Plan) -> bool:
-    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
-    return plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin
 
 
 def _make_unactivated(home: Path, plan: Plan, strictness: Strictness, *, sealed: bool) -> NewHome:
@@ -286,9 +282,11 @@ def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
 
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
-    with translate_errors(home), closing(StoredCounts(home)) as observations:
-        set_strictness(home, strictness)
-        if _is_new_hsm1(plan):
+    set_strictness(home, strictness)
+
+    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
+    if plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin:
+        with translate_errors(home), closing(StoredCounts(home)) as observations:
             record_finding(observations, strictness, "hsm1-new")
 
 

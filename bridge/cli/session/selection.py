@@ -152,6 +152,33 @@ def _strict_option(name: str) -> Decorator:
 
 
 strict_options = options(*map(_strict_option, STRICT_OPTIONS))
+
+
+def _state_strictness(_context: click.Context, _parameter: click.Parameter, value: str | None) -> None:
+    from bridge.engine.findings.strict_mode import VARIABLE, Strictness, strictness_of
+
+    if value is None:
+        return
+    if strictness_of(value) is Strictness.ON:
+        set_strict_mode("--as-aws")
+    else:
+        os.environ[VARIABLE] = value
+
+
+new_strictness_options = options(
+    click.option(
+        "--as-aws",
+        is_flag=False,
+        flag_value="true",
+        metavar="[true|false]",
+        expose_value=False,
+        callback=_state_strictness,
+        help="Whether to refuse what AWS is known to refuse; true for a new cluster. Or $HSMBRIDGE_AS_AWS.",
+    ),
+    _strict_option("--aws-limits"),
+)
+"""The options of the commands that give a home its strict mode. Only they can turn it off."""
+
 connection_options = options(
     hsm_options,
     _option("--endpoint", "ADDRESS", f"Daemon that has the HSM: unix:PATH or HOST:PORT; by default ${ENDPOINT}."),

@@ -7,15 +7,14 @@ from pathlib import Path
 
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.core.clock import Clock
-from bridge.aws.core.records import Records
-from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys
+from bridge.aws.state import open_state
 from bridge.twin.plan import Plan
 
 
 def add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
     """Add the keys to the state of AWS's API in a default home; a server need not run."""
-    with closing(Records(aws_folder(home) / DATABASE)) as records:
+    with closing(open_state(home)) as records:
         clusters = CloudHsm(records, Homes(home, lambda: passphrase), first_place(records))
         add_twin_keys(clusters, Clock(records).now(), plan.kms_keys)

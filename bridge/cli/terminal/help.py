@@ -182,7 +182,7 @@ _MEANINGS = {
     "HSMBRIDGE_CLUSTERS": "homes of other clusters, each as identifier=folder, separated by colons",
     "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a home",
     "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
-    "HSMBRIDGE_AS_AWS": "true: refuse what AWS is known to refuse; limits: apply its limits too",
+    "HSMBRIDGE_AS_AWS": "true: refuse what AWS refuses; limits: apply its limits too; false: new clusters do neither",
     "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that do not exist",
     "HSMBRIDGE_SDK_VERSION": "the version of AWS's client",
     "HSMBRIDGE_RATE": "requests per second in production",

@@ -46,6 +46,7 @@ GROUPS = {
         ),
         "status": Verb("commands.status:status", "Show which HSM is used, and whether its daemon runs."),
         "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
+        "strict": Verb("commands.strict:strict", "Show or change whether a home refuses what AWS refuses."),
         "audit": Verb("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
     },
     "Your programs and tests": {

@@ -9,7 +9,8 @@ from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.rule import Effect, Evidence
-from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.text import FALSE_WORDS, TRUE_WORDS, setting, strip_bom_and_newline
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
@@ -27,6 +28,11 @@ class Strictness(StrEnum):
     OFF = "false"
     ON = "true"
     LIMITS = "limits"
+
+    @property
+    def word(self) -> str:
+        """The level as `hsmbridge strict` takes and shows it."""
+        return self.name.lower()
 
     def or_stricter(self, other: Strictness) -> Strictness:
         """Return the stricter of the two."""
@@ -91,6 +97,11 @@ def new_cluster_strictness(option: str | None = None) -> Strictness:
         HsmError: as :func:`strictness_of`.
     """
     return stated_strictness(option) or Strictness.ON
+
+
+def default_size(strictness: Strictness) -> int:
+    """Return the number of HSMs for a new cluster: a strict one needs as many as AWS's client does."""
+    return 1 if strictness is Strictness.OFF else MIN_KEY_COPIES
 
 
 def short_detail(detail: str) -> str:
@@ -158,4 +169,13 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str, plac
 
     if rule.text:
         message = f"{rule.text.format(detail)}. {message}"
-    return HsmError(rule.code, message, finding=name, is_recorded=True)
+    return HsmError(rule.code, f"{message} {how_to_allow(name)}", finding=name, is_recorded=True)
+
+
+def how_to_allow(name: str) -> str:
+    """Return the sentence that ends a refusal which only the strict mode makes."""
+    if name in ALWAYS_REFUSED_IF_STRICT:
+        in_test = f"set {VARIABLE}=false"
+    else:
+        in_test = f"add `accept.{name} = REASON` to hsmbridge.properties"
+    return f"To allow it here, run `hsmbridge strict off`; for a test's HSM, {in_test}."

@@ -65,7 +65,7 @@ class Observer:
         if name == self.rules.exempt_from:
             return
 
-        outcome = outcome_of(self.observations, self.rules.as_aws, name)
+        outcome = Outcome.DONE if name in self.rules.allowed else outcome_of(self.observations, self.rules.as_aws, name)
         if outcome is Outcome.DONE and work is not None:
             if work.operation == GET_SERVICE:
                 return

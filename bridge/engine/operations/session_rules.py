@@ -29,6 +29,7 @@ class SessionRules:
         max_secret_bytes: the longest generic secret to generate; AWS's clients differ.
         internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
         exempt_from: a finding that does not apply to this kind of client.
+        allowed: findings that the user has asked for, which the strict mode only records.
         program: the client's name for its process, if the client notes its program's requests.
         notes_ivs: whether the client notes that its program reads the IVs of AES-GCM.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
@@ -49,6 +50,7 @@ class SessionRules:
     as_aws: Strictness = Strictness.OFF
     internal: bool = False
     exempt_from: str | None = None
+    allowed: frozenset[str] = frozenset()
     program: str | None = None
     notes_ivs: bool = False
     local: bool = False

@@ -169,8 +169,8 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
         note_reason("Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
         return logged(rv);
     }
-    if ((pApplication || Notify) && send_call(begin_slot_call(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED) {
-        return logged(CKR_ARGUMENTS_BAD); /* strict mode refuses it anyway */
+    if (pApplication || Notify) {
+        send_call(begin_slot_call(slotID, "callback", 0)); /* for the report; the session opens in any case */
     }
 
     if (!(flags & CKF_SERIAL_SESSION)) {

@@ -31,10 +31,11 @@ CONFIG_FILE = RULES["file.java_config"]
 C_FILE = RULES["file.c_config"]
 
 LOGIN = "env.sh"  # the passwords for a shell, from `hsmbridge init --keep-login`
-AS_AWS = "as-aws"  # turns on the strict mode for all clients
+AS_AWS = "as-aws"  # makes a cluster strict with all clients; in the folder SERVICE, the API and its new clusters
 CERTIFICATES = RULES["file.certificates"]  # the folder of the CA, with the certificates of the daemon and its clients
 CLUSTERS = RULES["file.clusters"]  # the folder of the default home with the homes of named clusters
 SERVICE = "aws"  # the folder of the default home with the state of AWS's API
+SERVICE_DATABASE = "state.db"  # in that folder
 HISTORY = "history"  # of `interactive`; on macOS and Windows, the user's folder for state is the default home
 
 # The daemon's files, in the folder of `hsmbridge certs`.
@@ -97,17 +98,34 @@ def passphrase_from_environment() -> str | None:
     return os.environ.get("HSMBRIDGE_PASSPHRASE")
 
 
+def strictness_files(strictness: Strictness) -> dict[str, bytes]:
+    """Return the files, by name, that give a new home a strict mode."""
+    if strictness is Strictness.OFF:
+        return {}
+    return {AS_AWS: strictness.encode()}
+
+
 def set_strictness(home: Path, strictness: Strictness) -> None:
-    """Set the strict mode of a home for new sessions.
+    """Set the strict mode of one cluster's home for new sessions, or that of the folder of AWS's API.
 
     Raises:
-        OSError: if the home cannot be written.
+        HsmError: if the home cannot be written.
     """
-    if strictness is Strictness.OFF:
-        (home / AS_AWS).unlink(missing_ok=True)
-    else:
-        (home / AS_AWS).touch(0o600)
-        (home / AS_AWS).write_bytes(strictness.encode())
+    with translate_errors(home):
+        if strictness is Strictness.OFF:
+            (home / AS_AWS).unlink(missing_ok=True)
+        else:
+            (home / AS_AWS).touch(0o600)
+            (home / AS_AWS).write_bytes(strictness.encode())
+
+
+def folders_with_strictness(home: Path) -> list[Path]:
+    """Return the folders in a default home that have a strict mode: those of its clusters, and of AWS's API."""
+    with translate_errors(home):
+        folders = [folder for folder in (home, *sorted(home.glob(f"{CLUSTERS}/[!.]*"))) if has_hsm(folder)]
+        if (home / SERVICE / SERVICE_DATABASE).exists():
+            folders.append(home / SERVICE)
+        return folders
 
 
 def home_strictness(home: Path) -> Strictness:
@@ -162,12 +180,12 @@ def has_hsm(folder: Path) -> bool:
 
 def home_around(file: Path) -> Path | None:
     """Return the outermost home around a master key, an HSM's database or the database of AWS's API; or None."""
-    if file.name not in (MASTER_KEY, DATABASE, "state.db"):
+    if file.name not in (MASTER_KEY, DATABASE, SERVICE_DATABASE):
         return None
 
     resolved = file.parent.resolve() / file.name
     for folder in reversed(resolved.parents):
-        if has_hsm(folder) or os.path.isfile(folder / SERVICE / "state.db"):
+        if has_hsm(folder) or os.path.isfile(folder / SERVICE / SERVICE_DATABASE):
             return folder
     return None
 

@@ -217,7 +217,7 @@ def test_administrator_of_another_account_clears_neither_report(customer, cluste
     ("strictness", "words"), [(Strictness.OFF, "off"), (Strictness.ON, "on"), (Strictness.LIMITS, "on, with limits")]
 )
 def test_every_page_shows_the_strict_mode(customer, visitor, strictness, words):
-    customer.api.findings.strictness = strictness
+    customer.api.findings.strictness = lambda: strictness
 
     for page in ("/", "/kms", "/report", "/missing"):
         assert f">Strict mode: {words}<" in visitor.http.get(f"/console{page}").text

@@ -33,19 +33,19 @@ from bridge.cli.commands.aws.identities import identities, open_database
 from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.commands.aws.scenarios import UNITS, scenarios
 from bridge.cli.commands.serve import Seconds, listen_address
-from bridge.cli.session.selection import home_command, home_option, strict_options
+from bridge.cli.session.selection import home_command, home_option, new_strictness_options
 from bridge.cli.terminal.help import CommandGroup, environment
 from bridge.cli.terminal.options import Decorator
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
+from bridge.engine.findings.strict_mode import Strictness, stated_strictness
 from bridge.installation import command_to_add, has_extra_aws, require_unix
 from bridge.quoting import printable
 from bridge.server import home_lock
 from bridge.server.control import stop as stop_server
 from bridge.spellings import member_of
 from bridge.store import default_home
-from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.layout import SERVICE, home_strictness
 from bridge.store.disk.private_files import tentative_folders
 from bridge.system.shells import SHELL
 from bridge.system.streams import is_terminal
@@ -92,7 +92,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
     epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_AS_AWS", ANY_PRINCIPAL),
 )
 @home_option
-@strict_options
+@new_strictness_options
 @click.option(
     "--listen",
     type=listen_address,
@@ -120,7 +120,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 )
 @_shape_option("--hsm-type", "TYPE", "hsm2m.medium or hsm1.medium")
 @_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
-@_shape_option("--hsms", "N", "the number of HSMs; 1, or 2 in strict mode", type=click.IntRange(1))
+@_shape_option("--hsms", "N", "the number of HSMs; 2, or 1 with --as-aws=false", type=click.IntRange(1))
 @_shape_option("--twin", "FILE", "a file or folder that describes production", type=click.Path(), multiple=True)
 @_shape_option("--properties", "FILE", "a file hsmbridge.properties, which the other options override")
 @_shape_option("--cluster-id", "ID", "the cluster's identifier; by default a random one", type=_parse_cluster_id)
@@ -144,6 +144,11 @@ def aws(
     The first user is admin of account 111122223333, and has all permissions. Its access key is in aws/credentials,
     which only you can read. Requests need a signature or a trusted web identity; only the jars are public. Web pages of
     another origin are refused.
+
+    In a new home, the API and its clusters are strict: they refuse what AWS refuses. A later start keeps that as it is.
+    --as-aws and --aws-limits change it for the whole home, as `hsmbridge strict` does.
+
+    If the command fails, it prints endpoints that lead nowhere and `false`, so that a script reaches no real AWS.
 
     The server takes its region from AWS_REGION, AWS_DEFAULT_REGION or ~/.aws/config; the default is us-east-1. Restart
     it to change its options.
@@ -188,9 +193,9 @@ def aws(
         _show_status(context, aws_path(default_home()))
         return
 
-    as_aws = strictness_from_env()
+    as_aws = stated_strictness()
     if ready:
-        _make_ready(default_home(), as_aws, shape)
+        _make_ready(default_home(), shape)
         if client:
             from bridge.cli.client.install import hand_out
 
@@ -247,7 +252,7 @@ def _announce(info: ServerInfo, services: Sequence[str], *, ready: bool) -> None
     )
 
 
-def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
+def _make_ready(home: Path, shape: Mapping[str, Any]) -> None:
     """Create the first cluster, unless a server runs. An error leaves no new folder behind."""
     with tentative_folders(home / SERVICE):
         folder = aws_folder(home)
@@ -258,16 +263,16 @@ def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> Non
         with InterProcessLock(folder):
             from bridge.cli.commands.aws.first_cluster import make_ready
 
-            make_ready(home, strict=as_aws is not Strictness.OFF, **shape)
+            make_ready(home, **shape)
 
 
-def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) -> None:
-    """Refuse a running server that is less strict than wanted, or lacks --any-principal."""
-    running = Strictness(info.get("as_aws", Strictness.OFF))
-    if running.or_stricter(wanted) is not running:
+def _require_options(info: ServerInfo, wanted: Strictness | None, any_principal: bool) -> None:
+    """Refuse a running server that lacks the stated strict mode, or --any-principal."""
+    running = home_strictness(aws_path(default_home()))
+    if wanted not in (None, running) and (wanted, running) != (Strictness.ON, Strictness.LIMITS):
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            f"A less strict server runs already, at {info['url']}: `hsmbridge aws --stop` ends it.",
+            f"A server with another strict mode runs already, at {info['url']}: `hsmbridge aws --stop` ends it.",
         )
 
     if any_principal and not info.get("any_principal"):
@@ -347,22 +352,18 @@ def _show_status(context: click.Context, folder: Path) -> None:
     info = read_server_info(folder)
     click.echo(f"AWS's interfaces are at {info['url']} (pid {info['pid']}), since {info['started']}.")
 
-    as_aws = info.get("as_aws", Strictness.OFF)
-    if info["realistic"] or as_aws == Strictness.LIMITS:
+    if info["realistic"]:
         click.echo("Changes of clusters take as long as with AWS.")
     else:
         click.echo("Changes of clusters take no time.")
 
-    if as_aws == Strictness.LIMITS:
-        click.echo("It is strict, and so are its clusters, with AWS's limits.")
-    elif as_aws != Strictness.OFF:
-        click.echo("It is strict, and so are its clusters, without AWS's limits.")
-    elif info.get("asymmetric_key_stores"):
+    click.echo(f"The strict mode is {home_strictness(folder).word}.")
+    if info.get("asymmetric_key_stores"):
         click.echo("Custom key stores allow key pairs too, unlike AWS.")
 
     if info.get("test_credentials"):
         click.echo("The access key test with the secret test may do everything.")
-    if info.get("any_principal") and as_aws == Strictness.OFF:
+    if info.get("any_principal"):
         click.echo("Policies and grants may name users and roles that do not exist.")
 
     with open_database() as records:
@@ -440,6 +441,7 @@ def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: flo
       docker exec hsm hsmbridge aws login --format env >hsm.env
     """
     info = _wait_for_server(timeout)
+    wait_for_hsms(default_home())
     with open_database() as records:
         settings = login_to(info, records, services, hsm_port)
         lines = FORMATS[form](settings)

@@ -19,13 +19,14 @@ from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
+from bridge.aws.state import open_state, state_strictness
 from bridge.cli.commands.aws.customer_ca import read_customer_ca
 from bridge.cli.commands.aws.model import FirstCluster, Shape, load_first_cluster, save_first_cluster
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.session.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import default_size, stated_strictness
 from bridge.engine.keys.material import encode
-from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.properties.reading import read_properties
@@ -45,7 +46,6 @@ def make_ready(
     home: Path,
     twin: Sequence[str] = (),
     *,
-    strict: bool = False,
     properties: str | None = None,
     cluster_id: str | None = None,
     ca_cert: str | None = None,
@@ -58,7 +58,6 @@ def make_ready(
 
     Args:
         twin: the files and folders that describe production.
-        strict: by default, create as many HSMs as strict mode needs, not one.
         properties: a file hsmbridge.properties. The paths that it chooses are those of another machine.
         ca_cert, ca_key: the CA that issues the cluster's certificate; see :func:`read_customer_ca`.
         options: those of :func:`plan_of`.
@@ -72,8 +71,7 @@ def make_ready(
     require_fitting_files(plan.kms_keys)
     specified = _specified_options(plan, options, has_twin=bool(twin))
 
-    default_hsms = MIN_KEY_COPIES if strict else 1
-    hsms = plan.hsms or default_hsms
+    hsms = plan.hsms or default_size(stated_strictness() or state_strictness(home))
     plan = replace(plan, hsms=hsms)
     shape = Shape(twin=_digest(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
     if properties:
@@ -85,12 +83,11 @@ def make_ready(
         shape["ca_cert"] = f"of SHA-256 fingerprint {ca.fingerprint()[:12]}"
         specified.add("ca_cert")
 
-    database = aws_folder(home) / DATABASE
     homes = Homes(home)
-    if not (database.exists() or homes.all()):
+    if not ((aws_folder(home) / DATABASE).exists() or homes.all()):
         _first_users(plan)  # refuse an invalid login before the database is created
 
-    with closing(Records(database)) as records:
+    with closing(open_state(home)) as records:
         clusters = CloudHsm(records, homes, first_place(records))
         now = Clock(records).now()
 

@@ -17,14 +17,16 @@ from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, aws_
 from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.iam.model import PROVIDER, ROLE, Policy
 from bridge.aws.iam.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
+from bridge.aws.state import open_state
 from bridge.cli.session.selection import home_command
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.help import CommandGroup
 from bridge.cli.terminal.options import file_option
-from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
+from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
+from bridge.store.disk.layout import home_strictness
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.text import json_value, setting
 
@@ -38,9 +40,8 @@ _MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
 @contextmanager
 def open_database() -> Iterator[Records]:
     """Open the server's database, creating it and the home if necessary."""
-    folder = aws_folder(default_home())
-    _warn_of_endpoint(folder)
-    with closing(Records(folder / DATABASE)) as records:
+    _warn_of_endpoint(aws_folder(default_home()))
+    with closing(open_state(default_home())) as records:
         yield records
 
 
@@ -69,7 +70,7 @@ def _warn_of_endpoint(folder: Path) -> None:
 def _account(option: str | None) -> str:
     if option is not None:
         return option
-    with closing(Records(aws_folder(default_home()) / DATABASE)) as records:
+    with closing(open_state(default_home())) as records:
         return Identities(records).first_account
 
 
@@ -100,15 +101,14 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
     folder = aws_folder(default_home())
     if is_served(folder):
         server = read_server_info(folder)
-        strictness = strictness_from_env().or_stricter(Strictness(server.get("as_aws", Strictness.OFF)))
         any_principal = server.get("any_principal") or any_principal
         has_test_user = server.get("test_credentials", False)
     else:
-        strictness = strictness_from_env()
         has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
 
     with open_database() as records, closing(StoredCounts(folder)) as observations:
-        findings = Findings(observations, strictness, any_principal=any_principal)
+        strictness = strictness_from_env().or_stricter(home_strictness(folder))
+        findings = Findings(observations, lambda: strictness, any_principal=any_principal)
         principals = Identities(records, tests=has_test_user)
         try:
             policy = read_policy(content, kind)

@@ -7,18 +7,20 @@ import json
 import logging
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from configparser import ConfigParser
+from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws.core.names import SERVICES, endpoint_variables
 from bridge.aws.core.records import Records
-from bridge.aws.http.published_address import published_address, published_url
+from bridge.aws.http.published_address import published_address
 from bridge.aws.http.server_files import ServerInfo
 from bridge.aws.iam.identities import FIRST_REGION
+from bridge.cli.commands.aws.dead_end import dead_endpoints
 from bridge.cli.commands.aws.model import load_first_cluster
-from bridge.cli.session.cluster_addresses import customer_ca, outside_port
+from bridge.cli.session.cluster_addresses import customer_ca
 from bridge.cli.session.login_file import LOGIN_VARIABLES, first_login, unusable_lines
 from bridge.cli.terminal.files import base64_text, read
 from bridge.client.machine_files import (
@@ -32,12 +34,16 @@ from bridge.client.machine_files import (
 )
 from bridge.client.tree import Tree
 from bridge.engine import HsmError, ReturnCode
+from bridge.locate.hsm_address import LOOPBACK
 from bridge.locate.rules import RULES
 from bridge.pem import blocks
+from bridge.quoting import printable
+from bridge.server.control import running_record
 from bridge.server.endpoint import CA_DATA
-from bridge.server.hsm_listeners import PORT
-from bridge.server.listeners import Address
-from bridge.store.disk.layout import CUSTOMER_CA
+from bridge.server.home_lock import LOG
+from bridge.server.hsm_listeners import PORT, hsm_addresses
+from bridge.server.listeners import Address, parse_address
+from bridge.store.disk.layout import CUSTOMER_CA, SERVICE, outer_home
 from bridge.system.proxies import no_proxy_variables
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
 
@@ -70,7 +76,7 @@ def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: boo
     others = {name: value for name, value in info["variables"].items() if name not in endpoints}
     wanted = others | endpoint_variables(url, services)
 
-    stale = [name for name in endpoints if name not in wanted and os.environ.get(name) == url]
+    stale = [name for name, value in _stale_endpoints(url, services) if os.environ.get(name) == value]
     for name in (*_ACCESS_KEY, *_OVERRIDING, *stale):
         if name in os.environ:
             yield SHELL.unset_variables(name)
@@ -79,6 +85,13 @@ def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: boo
     if with_key:
         wanted |= _access_key(info)
     yield from _exports(SHELL, wanted)
+
+
+def _stale_endpoints(url: str, services: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """Yield the variables that an earlier or a failed command may have set, and that this one leaves out."""
+    left_out = SERVICES.keys() - set(services)
+    yield from endpoint_variables(url, left_out).items()
+    yield from dead_endpoints(left_out).items()
 
 
 def _past_proxy(url: str) -> dict[str, str]:
@@ -116,10 +129,11 @@ class Login(NamedTuple):
     """The settings for programs on another machine."""
 
     variables: Mapping[str, str]
-    address: Address  # of the first cluster
+    host: str  # of AWS's API
+    address: Address | None  # of the first cluster; None without one
     cluster: str
     authority: Path | None  # the file of its CA; None without a first cluster
-    others: Mapping[str, str] = {}  # an earlier login's variables for the services that are left out
+    stale: Sequence[tuple[str, str]] = ()  # variables to unset, if an earlier login has left these values in them
 
     @property
     def files(self) -> Files:
@@ -128,10 +142,16 @@ class Login(NamedTuple):
 
 
 def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: int | None) -> Login:
-    """Return the login to a server. ``port`` overrides the first cluster's published port."""
-    url = published_url(info["url"], "localhost")
+    """Return the login to a server. ``port`` overrides the first cluster's published port.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if the first cluster's HSMs do not listen.
+    """
+    listener = parse_address(info["url"].removeprefix("http://"))
+    api = published_address(_name_of(listener.host), listener.port)
+    url = f"http://{api}"
     variables = endpoint_variables(url, services)
-    others = endpoint_variables(url, SERVICES.keys() - set(services))
+    stale = list(_stale_endpoints(url, services))
 
     if info.get("test_credentials"):
         variables |= dict.fromkeys(_ACCESS_KEY, "test")
@@ -142,29 +162,51 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
 
     first = load_first_cluster(records)
     cluster = first["cluster"] if first else ""
-    port = port or outside_port(cluster) or PORT
-    address = Address(published_address("localhost").host, port)
-
     authority = customer_ca(cluster) if cluster else None
+    address = None
     if authority:
         home = authority.parents[1]
+        address = _address_of(home, port)
         variables |= first_login(home) | {"HSMBRIDGE_ENDPOINT": str(address)}
         for message in unusable_lines(home, [name for name in LOGIN_VARIABLES if name not in variables]):
             _log.warning("hsmbridge: %s", message)
-    return Login(variables, address, cluster, authority, others)
+    return Login(variables, api.host, address, cluster, authority, stale)
+
+
+def _name_of(host: str) -> str:
+    """Return the name by which clients on this machine reach a listener."""
+    if host == LOOPBACK or ip_address(host).is_unspecified:
+        return "localhost"
+    return host
+
+
+def _address_of(home: Path, port: int | None) -> Address:
+    """Return an address at which a cluster's own daemon listens. Another program may have the usual one."""
+    listening = [parse_address(each) for each in running_record(home).get("listen", ())]
+    if not listening:
+        raise HsmError(
+            ReturnCode.TOKEN_NOT_PRESENT,
+            f"No HSM of {home.name} listens, so there is no address to print. Start one if all are stopped, or else "
+            f"see {printable(home / LOG)} and {printable(outer_home(home) / SERVICE / LOG)} for the reason.",
+        )
+
+    first = listening[0]
+    if port is None and (own := hsm_addresses(home).get(first)):
+        return Address(own, PORT)  # only this machine reaches it, whatever name is published
+    return Address(published_address(_name_of(first.host)).host, port or first.port)
 
 
 def _for_sh(login: Login) -> Iterator[str]:
     """Yield shell lines. They also write the configuration file that the jar reads."""
     yield f"unset AWS_PROFILE {' '.join(_OVERRIDING)}"
-    for name, url in login.others.items():
+    for name, url in login.stale:
         yield f'[ "${{{name}-}}" != {POSIX.quote(url)} ] || unset {name}'
     yield from _exports(POSIX, login.variables)
 
-    direct = f'no_proxy={POSIX.quote(login.address.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
+    direct = f'no_proxy={POSIX.quote(login.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
     yield f'[ -z "${{http_proxy-}}${{HTTP_PROXY-}}" ] || {{ export {direct}; export NO_PROXY="$no_proxy"; }}'
 
-    if login.authority:
+    if login.authority and login.address:
         yield f"unset {CA_DATA}"
         yield "HSMBRIDGE_CONFIG=$(mktemp -d)/cloudhsm-jce.cfg"
         yield f"HSMBRIDGE_TLS_CA=${{HSMBRIDGE_CONFIG%/*}}/{CUSTOMER_CA}"
@@ -195,7 +237,7 @@ def _for_powershell(login: Login) -> Iterator[str]:
     """Yield one statement per line, since ``Invoke-Expression`` reads a pipe line by line."""
     for name in ("AWS_PROFILE", *_OVERRIDING, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA"):
         yield POWERSHELL.unset_variables(name)
-    for name, url in login.others.items():
+    for name, url in login.stale:
         yield f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}"
 
     for name, value in _variables_with_ca(login).items():

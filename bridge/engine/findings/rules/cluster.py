@@ -22,14 +22,14 @@ RULES = (
     ),
     FindingRule(
         name="hsm1-new",
-        effect=Effect.REFUSE,
+        effect=Effect.TELL,
         evidence=Evidence.SEEN,
-        use="creates a new cluster of hsm1.medium",
+        brief="AWS makes no new clusters of hsm1.medium",
+        use="creates a new cluster of hsm1.medium with `hsmbridge init`",
         at_aws="CloudHsmInvalidRequestException",
         remedy="Use hsm2m.medium",
         source=_MEASURED,
         fact="aws/hsm1_clusters.py",
-        text="Provided HsmType is not supported",
     ),
     FindingRule(
         name="rollback",

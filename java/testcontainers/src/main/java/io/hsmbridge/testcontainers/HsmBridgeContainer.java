@@ -117,7 +117,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   /**
    * Sets the number of HSMs.
    *
-   * @param count by default one, and two in the strict mode
+   * @param count by default two, or one without the strict mode
    * @return this container
    */
   public HsmBridgeContainer withHsms(int count) {
@@ -135,7 +135,8 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   }
 
   /**
-   * Turns on the strict mode, which refuses what AWS is known to refuse.
+   * Makes a volume strict that was created without the strict mode. A new cluster is strict
+   * anyway, unless you call {@code withEnv("HSMBRIDGE_AS_AWS", "false")}.
    *
    * @return this container
    */
@@ -144,7 +145,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   }
 
   /**
-   * Turns on the strict mode, and applies AWS's rates and delays too.
+   * Applies AWS's rates and delays, in addition to the strict mode.
    *
    * @return this container
    */

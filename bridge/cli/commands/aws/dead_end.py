@@ -1,0 +1,50 @@
+"""What a shell gets if ``hsmbridge aws`` or ``aws login`` fails.
+
+``eval "$(hsmbridge aws)"`` ignores the command's exit code. Without output, the script would go on with the real AWS.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import pairwise
+
+from bridge.aws.core.names import SERVICES, endpoint_variables
+from bridge.system.shells import POSIX, POWERSHELL, SHELL
+
+DEAD_URL = "http://127.0.0.1:9"  # the port of "discard", which only root could serve
+
+_WITHOUT_VARIABLES = {"--stop", "--status", "--foreground"}
+
+
+def dead_endpoints(services: Iterable[str] = SERVICES) -> dict[str, str]:
+    """Return the variables that lead nowhere, for these services and for all that hsmbridge lacks."""
+    return {"AWS_ENDPOINT_URL": DEAD_URL, **endpoint_variables(DEAD_URL, services)}
+
+
+def dead_end(arguments: Sequence[str], commands: Collection[str]) -> Iterator[str]:
+    """Yield the lines for a call that has failed; none if it would not have printed variables.
+
+    Args:
+        arguments: the words after ``aws``. They are not parsed, because a mistake in them may be the failure.
+        commands: the commands of ``aws``.
+    """
+    command = next((word for word in arguments if word in commands), None)
+    if command not in (None, "login") or _WITHOUT_VARIABLES.intersection(arguments):
+        return
+
+    variables = {**dead_endpoints(), "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
+    form = _format_in(arguments)
+    if form == "env":
+        yield from (f"{name}={value}" for name, value in variables.items())
+        return
+
+    shell = SHELL
+    if command == "login":
+        shell = POWERSHELL if form == "powershell" else POSIX
+    yield from (shell.export(name, value) for name, value in variables.items())
+    yield shell.failure
+
+
+def _format_in(arguments: Sequence[str]) -> str | None:
+    words = [part for word in arguments for part in word.lower().split("=", 1)]
+    return next((value for name, value in pairwise(words) if name == "--format"), None)
