@@ -9,9 +9,11 @@ from pathlib import Path
 from bridge.engine.findings.ivs import UNREAD_IV
 from bridge.engine.findings.observations import LOST, Observation, Outcome
 from bridge.production.earlier_releases import upgraded
+from bridge.production.home_declarations import declared_in
 from bridge.production.twin_cluster import with_twin
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, clusters_in
+from bridge.store.home.accepted_findings import declaring_folders
 from bridge.store.home.retired_uses import retired_folders
 from bridge.store.home.stored_counts import add_uses, can_record, read_uses, take_uses, uses_by_suffix
 from bridge.system import real_time
@@ -42,6 +44,9 @@ def collect(home: Path, run: str = "", *, take: bool = False, only: Sequence[Pat
 
         if not can_record(home):
             observations[Observation(LOST)] = 1
+
+    for folder in declaring_folders(home):
+        observations = declared_in(folder).applied_to(observations)
     return observations
 
 

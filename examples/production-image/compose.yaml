@@ -7,7 +7,6 @@ services:
       HSMBRIDGE_HOST: hsm
       HSMBRIDGE_CLIENT: /client
       HSMBRIDGE_CLUSTER_ID: cluster-abcdefghijk
-      HSMBRIDGE_AS_AWS: ${AS_AWS:-false}
       HSM_USER: signer
       HSM_PASSWORD: ${HSM_PASSWORD:?choose a password of 8 to 32 characters}
     volumes:

@@ -81,7 +81,7 @@ def test_first_cluster_is_active_at_once_with_the_requested_shape(strict, tmp_pa
     assert remote["HSM_USER"] == "payments"
     assert '"orders"' in run(tmp_path, remote, "key", "list").stdout
     status = strict.run("--status")
-    assert "It is strict, and so are its clusters, with AWS's limits." in status
+    assert "The strict mode is limits." in status
     assert "take as long as with AWS" in status
 
 
@@ -100,23 +100,24 @@ def test_report_covers_the_cluster_and_the_api(strict, tmp_path):
     assert Observation("policy-at-once", "admin") not in read_uses(strict.home / "aws")
 
 
-def test_clusters_are_as_strict_as_the_last_start(strict):
+def test_only_an_explicit_option_changes_the_strict_mode(strict):
     (cluster,) = strict.home.glob("clusters/*")
-    assert home_strictness(cluster) is Strictness.LIMITS
     assert strict.start("--as-aws")["AWS_ENDPOINT_URL_KMS"] == strict.url, "a stricter one will do"
-    strict.run("--stop")
-    strict.start()
-    assert home_strictness(cluster) == Strictness.OFF
-    assert "strict" not in strict.run("--status")
-    refused = process(strict.home, {}, "aws", "--as-aws")
+    refused = process(strict.home, {}, "aws", "--as-aws=false")
     assert refused.returncode == 1
-    assert refused.stdout == ""
-    assert "A less strict server runs already" in refused.stderr
+    assert "A server with another strict mode runs already" in refused.stderr
+
+    for options, expected in (([], "limits"), (["--as-aws=false"], "off"), ([], "off"), (["--as-aws"], "on")):
+        strict.run("--stop")
+        strict.start(*options)
+        assert home_strictness(cluster).word == expected
+        assert f"The strict mode is {expected}." in strict.run("--status")
 
 
 @pytest.mark.parametrize(("as_aws", "delays"), [(Strictness.ON, AT_ONCE), (Strictness.LIMITS, REALISTIC)])
-def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays):
-    with services_of_server(tmp_path, as_aws=as_aws) as services:
+def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays, monkeypatch):
+    monkeypatch.setenv("HSMBRIDGE_AS_AWS", as_aws)
+    with services_of_server(tmp_path) as services:
         clusters = services["cloudhsmv2"]
         clusters.daemons = None
         plan = plan_of(hsms=2)
@@ -168,12 +169,12 @@ def test_restart_with_another_shape_is_refused(tmp_path):
     make_ready(home, [str(twin)], mode="FIPS")
     before = files_of(home)
     make_ready(home)
-    make_ready(home, hsms=1, strict=True)
+    make_ready(home, hsms=2)
     (twin / "users.json").write_text(json.dumps({"data": USERS, "error_code": 0}, indent=2))
     make_ready(home, [str(twin)], mode="fips", hsm_type="hsm2m.medium")
     for files, options, message in (
         ([], {"mode": "NON_FIPS"}, "with --mode fips, not non-fips"),
-        ([], {"hsms": 2}, "with --hsms 1, not 2"),
+        ([], {"hsms": 1}, "with --hsms 2, not 1"),
         ([], {"hsm_type": "hsm1.medium"}, "with --hsm-type hsm2m.medium, not hsm1.medium"),
         ([str(twin)], {}, "with --mode fips, not non-fips"),
         ([str(twin / "users.json")], {"mode": "FIPS"}, "with --twin of content"),
@@ -217,7 +218,7 @@ def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
     twin = [str(twin_in(tmp_path))]
     with pytest.raises(KeyboardInterrupt), patch.object(owner, name, side_effect=KeyboardInterrupt):
         make_ready(home, twin, hsms=2)
-    make_ready(home, twin, mode="FIPS")
+    make_ready(home, twin, mode="FIPS", hsms=1)
     (first,) = home.glob("clusters/*")
     login = read_login(first / "env.sh")
     with closing(Cluster(first)) as cluster:
@@ -230,7 +231,7 @@ def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
 
 def test_facts_hold_in_strict_mode(tmp_path_factory):
     facts = facts_of(Door.AWS)
-    with Served(tmp_path_factory.mktemp("facts") / "home", "--as-aws") as served:
+    with Served(tmp_path_factory.mktemp("facts") / "home") as served:
         with served.environment():
             environment = {**os.environ, "AWS_ENDPOINT_URL": served.url, "AWS_DEFAULT_REGION": "us-east-1"}
         printed = doors.aws(sys.executable, environment, "fact-").run([fact.name for fact in facts], 60)

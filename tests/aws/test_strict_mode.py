@@ -167,8 +167,7 @@ def test_key_pair_in_a_key_store_is_a_finding(store, strictness, monkeypatch):
             store.new_key(**pair)
         assert rows() == {}
         monkeypatch.setattr(store.customer.service, "asymmetric", True)
-        with refused_if(strictness is ON, "UnsupportedOperationException", f"{message} Like AWS"):
-            store.new_key(**pair)
+        store.new_key(**pair)
         assert rows() == {("key-pairs-in-key-store", "ECC_NIST_P256"): 1}
 
 

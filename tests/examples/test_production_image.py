@@ -42,10 +42,10 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return tmp_path_factory.mktemp("hsm")
 
 
-def example(folder: Path, application: Path, strict: str = "false") -> Project:
+def example(folder: Path, application: Path) -> Project:
     shutil.copy(EXAMPLE / "compose.yaml", folder)
     add_application(folder, application)
-    return Project(folder, HSM_PASSWORD=PASSWORD, AS_AWS=strict)
+    return Project(folder, HSM_PASSWORD=PASSWORD)
 
 
 def add_application(folder: Path, application: Path) -> None:
@@ -73,9 +73,8 @@ def test_the_jar_carries_the_stand_in_for_aws(application):
 
 
 @needs("mount", "mvn")
-@pytest.mark.parametrize("strict", ["false", "true"])
-def test_the_entrypoint_signs_and_the_report_shows_it(application, folder, strict):
-    project = example(folder, application, strict)
+def test_the_entrypoint_signs_and_the_report_shows_it(application, folder):
+    project = example(folder, application)
     with project.hsm() as server:
         ran = project.run("signer", "./entrypoint.sh")
         report = run(server.home, {}, "report", "--check")

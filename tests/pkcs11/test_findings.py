@@ -1,5 +1,6 @@
 """The findings that C programs use are recorded, and strict mode refuses them."""
 
+import re
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -93,7 +94,7 @@ def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
         ([], WITH_STANDARD),
         ([STANDARD, "HSMBRIDGE_AS_AWS=false"], {}),
         ([STRICT], ALL),
-        ([STANDARD, STRICT], ALL),
+        ([STANDARD, STRICT], {}),
     ],
     ids=["default", "standard", "strict", "standard and strict"],
 )
@@ -106,9 +107,8 @@ def test_findings_pass_or_have_awss_codes(module, run_c, variables, expected):
     assert not recorded(module, {"clear-keys"})
 
 
-@pytest.mark.parametrize("behavior", ["", "standard"])
-def test_a_program_that_is_refused_and_takes_another_way_passes(module, start, behavior):
-    program = start(HSMBRIDGE_AS_AWS="true", HSMBRIDGE_PKCS11=behavior)
+def test_a_program_that_is_refused_and_takes_another_way_passes(module, start):
+    program = start(HSMBRIDGE_AS_AWS="true")
     secret = {Attribute.VALUE_LEN: 32}
     with refused(R.TEMPLATE_INCONSISTENT):
         program.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {**secret, Attribute.ENCRYPT: True})
@@ -305,18 +305,21 @@ def test_configure_writes_the_mapping_for_c_programs(module, run_c):
         file.unlink()
 
 
-def test_a_strict_home_overrides_the_variables(module, run_c):
+def test_a_strict_home_stays_strict_but_for_an_explicit_standard(module, run_c):
     set_strictness(module.daemon.home, Strictness.ON)
     try:
-        assert refusals(run_c, STANDARD, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
+        assert refusals(run_c, STANDARD) == {}
+        assert recorded(module) >= {row[:2] for row in ALL.values()}
+        assert refusals(run_c, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
     finally:
         set_strictness(module.daemon.home, Strictness.OFF)
 
 
-def test_the_log_names_the_finding(run_c):
-    output = run_c("findings", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
-    for name, _, _ in ALL.values():
-        assert f"({name}, " in output
+def test_the_log_names_the_finding_and_how_to_allow_the_call(run_c):
+    output = run_c("findings", STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
+    for name, _, _ in (ALL[attempt] for attempt in ALL.keys() - WITH_STANDARD.keys()):
+        assert re.search(rf"\({name}, .* run `hsmbridge strict off`", output)
+    assert "HSMBRIDGE_PKCS11=standard allows it." in output
 
 
 def test_a_misspelled_strict_mode_is_refused(run_c):
@@ -365,7 +368,7 @@ def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start):
 
 def test_strict_mode_stores_certificates_only_with_the_setting(module, start):
     with refused(ReturnCode.FUNCTION_FAILED):
-        start(HSMBRIDGE_PKCS11="standard", HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
+        start(HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
     assert recorded(module) == {("certificates", "FUNCTION_FAILED")}
 
 

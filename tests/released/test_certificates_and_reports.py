@@ -162,3 +162,12 @@ def test_the_container_starts_with_the_volume_and_its_one_hsm(project, facts):
     assert len(volume["hsms"]) == 1
     assert plaintext == b"order-7"
     assert keys == volume["keys"]
+
+
+@pytest.mark.programs
+def test_the_volume_stays_lenient_without_options(project, facts):
+    new_key = "hsmbridge key generate-symmetric aes --label new --key-length-bytes 32 --attributes token=true"
+
+    with Container(project / "volume/hsmbridge") as server:
+        assert json.loads(server.elsewhere(new_key))["error_code"] == 0
+        assert server.run_here("strict") == f"{facts['volume']['cluster']}: off\nAWS's API: off\n"

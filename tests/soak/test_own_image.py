@@ -105,10 +105,9 @@ def test_the_image_has_no_python_and_no_root(signer):
 
 
 @needs("docker-compose")
-@pytest.mark.parametrize("strict", ["false", "true"])
-def test_compose_mounts_the_tree(host, image, signer, strict):
+def test_compose_mounts_the_tree(host, image, signer):
     compose = ("docker-compose", "--file", EXAMPLES / "production-image/compose.yaml", "--project-name", NAME)
-    chosen = {"IMAGE": image, "SIGNER_IMAGE": signer, "AS_AWS": strict, "HSM_PASSWORD": PASSWORD}
+    chosen = {"IMAGE": image, "SIGNER_IMAGE": signer, "HSM_PASSWORD": PASSWORD}
     try:
         # Create both containers first, as `up` does: Docker fills a volume at that time.
         host.run(*compose, "up", "--no-start", "--no-build", **chosen)
@@ -126,7 +125,7 @@ def test_compose_mounts_the_tree(host, image, signer, strict):
     assert status == "0\n", printed
     assert SIGNED.search(printed.stdout)
     assert SIGNATURE_IN_REPORT.search(report), report
-    assert ("The HSM is strict" in mode) == (strict == "true"), mode
+    assert "The HSM is strict" in mode, mode
 
 
 @needs("docker-compose")

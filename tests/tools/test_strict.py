@@ -45,6 +45,16 @@ def test_throttled_operation_is_retried_unless_retries_are_off(tools, home):
     assert "could not queue the request" in tools.keytool(*EC, "-alias", "other", *STORE, code=1)
 
 
+def test_new_home_signs_with_rsa_and_refuses_ec(tools, tmp_path):
+    home = tmp_path / "new"
+    assert command.run(home, {**command.ALICE, **command.ADMIN}, "init").exit_code == 0
+    new = tools.changed(HSMBRIDGE_HOME=str(home))
+
+    new.keytool(*RSA, *STORE)
+    assert "jar signed" in new.jarsigner(*STORE, tools.make_jar(), "signer")
+    assert "run `hsmbridge strict off`" in new.keytool(*EC, *STORE, code=1)
+
+
 def test_ec_keys_are_refused(tools, home, authority):
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     switch_check_off(home)

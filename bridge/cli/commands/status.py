@@ -106,7 +106,7 @@ def _production_notes(home: Path) -> Iterator[_Note]:
     with suppress(HsmError):
         strictness = home_strictness(home)
         if strictness is not Strictness.OFF:
-            sentence = f"It refuses what AWS refuses. `hsmbridge strict off{options_for_hsm(home)}` ends that."
+            sentence = f"The HSM is strict. `hsmbridge strict off{options_for_hsm(home)}` ends that."
             yield _Note("as-aws", strictness.value, sentence)
 
         uses = collect(home)

@@ -24,6 +24,7 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.installation import command_to_add, has_extra_aws
+from bridge.production.home_declarations import declare
 from bridge.properties.switches import client_switches
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
@@ -283,6 +284,7 @@ def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
     set_strictness(home, strictness)
+    declare(home, plan.properties.accepted, plan.properties.expected)
 
     # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
     if plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin:

@@ -1,4 +1,4 @@
-"""The findings that a test has accepted. The strict mode of every process in the home lets them pass."""
+"""The findings that a team has accepted. The strict mode of every process in the home lets them pass."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.store.disk.layout import CLUSTERS, SERVICE
+from bridge.store.disk.layout import SERVICE, outer_home
 from bridge.store.disk.private_files import draft_of, make_folder
 from bridge.system.files import replace
 
@@ -33,15 +33,15 @@ def set_accepted(home: Path, names: Iterable[str]) -> None:
     replace(draft, file)
 
 
-def is_accepted(folder: Path, name: str) -> bool:
-    """Return whether a finding is accepted in a folder with counts, or in the home around it."""
-    homes = [folder]
-    if folder.name == SERVICE:
-        homes.append(folder.parent)
-    if folder.parent.name == CLUSTERS:
-        homes.append(folder.parent.parent)
+def declaring_folders(folder: Path) -> list[Path]:
+    """Return the folders whose declarations apply to one with counts: itself, the home around it, and AWS's API."""
+    home = folder.parent if folder.name == SERVICE else outer_home(folder)
+    return list(dict.fromkeys((folder, home, home / SERVICE)))
 
-    for home in homes:
+
+def is_accepted(folder: Path, name: str) -> bool:
+    """Return whether a finding is accepted for a folder with counts."""
+    for home in declaring_folders(folder):
         with suppress(OSError):
             if name.encode() in (home / _FILE).read_bytes().split():
                 return True

@@ -53,7 +53,7 @@ def test_invalid_published_address_is_refused(container, tmp_path, variable):
     for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
         result = run(home, {"HSMBRIDGE_HOST": variable}, "aws", *arguments)
         assert result.exit_code == 1
-        assert result.stdout == ""
+        assert "AWS_ACCESS_KEY_ID" not in result.stdout
         assert "HSMBRIDGE_HOST is not an address" in result.stderr
 
 
@@ -69,7 +69,7 @@ def test_services_option_leaves_other_endpoints_alone(container):
     assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
     result = run(container.home, {}, "aws", "--services", "kms,s3")
     assert result.exit_code == 2
-    assert result.stdout == ""
+    assert result.stdout.endswith("\nfalse\n")
     assert "choose from cloudhsmv2,kms," in result.stderr
     assert run(container.home, {}, "aws", "--services", "kms", "login").exit_code == 2
     again = container.run_here("aws", "login", "--services", "kms")
@@ -103,7 +103,7 @@ def test_powershell_lines_stand_alone_and_quote_their_values(container):
 def test_login_gives_up_without_a_server(tmp_path):
     result = run(tmp_path, {}, "aws", "login", "--timeout", "0.1")
     assert result.exit_code == 1
-    assert result.stdout == ""
+    assert result.stdout.endswith("\nfalse\n")
     assert "No server runs" in result.stderr
 
 

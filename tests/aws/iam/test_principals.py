@@ -74,22 +74,13 @@ def test_unknown_principal_is_refused(kms, key, principal):
 
 
 def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region, kms):
-    with recording(region) as rows:
+    with recording(region, Strictness.ON) as rows:
         region.api.findings.any_principal = True
         key = new_key(kms, Policy=policy_naming(GONE))
         grant(kms, key, GranteePrincipal=f"{IAM}:user/late")
         assert rows() == {("any-principal", f"111122223333:{name}"): 1 for name in ("role/gone", "user/late")}
     assert kms.encrypt(KeyId=key, Plaintext=b"x")
     assert region.client("kms", user="late", policy=NOTHING).encrypt(KeyId=key, Plaintext=b"x")
-
-
-def test_strict_mode_overrides_any_principal(region, kms):
-    with recording(region, Strictness.ON):
-        with refused(MALFORMED, "`hsmbridge aws add-role` or `add-user`."):  # the switch would not help
-            new_key(kms, Policy=policy_naming(GONE))
-        region.api.findings.any_principal = True
-        with refused(MALFORMED, f"{INVALID} Like AWS, the strict mode"):
-            new_key(kms, Policy=policy_naming(GONE))
 
 
 @pytest.mark.programs

@@ -9,7 +9,7 @@ public class MountClient {
   private static final String CLUSTER = "cluster-abcdefghijk";
 
   public static void main(String[] args) {
-    try (HsmBridgeContainer hsm = new HsmBridgeContainer(args[0]).withClusterId(CLUSTER).withAsAws();
+    try (HsmBridgeContainer hsm = new HsmBridgeContainer(args[0]).withClusterId(CLUSTER);
         GenericContainer<?> signer = new GenericContainer<>(args[1])) {
       signer
           .withEnv("CLUSTER_ID", CLUSTER)

@@ -26,6 +26,7 @@ from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.aws.iam.identities import FIRST_ACCOUNT
 from bridge.aws.kms import Kms
 from bridge.aws.server import Options, create_services
+from bridge.aws.state import open_state
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session
 from bridge.engine.model.profiles import HsmType
@@ -97,7 +98,7 @@ def activate(home: Path) -> None:
 @contextmanager
 def services_of_server(home: Path, **options: Any) -> Iterator[Mapping[str, Any]]:
     """Create the services as a server with these options does."""
-    with closing(Records(aws_folder(home) / DATABASE)) as records, closing(TrailFile(home / "trail")) as trail:
+    with closing(open_state(home)) as records, closing(TrailFile(home / "trail")) as trail:
         services = create_services(home, records, trail, Options(**options))
         yield services
         for service in services.values():

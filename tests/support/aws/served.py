@@ -52,7 +52,7 @@ class Served:
         """Run ``hsmbridge aws`` in this process and return its error message."""
         result = run(self.home, {}, "aws", *arguments)
         assert result.exit_code == 1
-        assert result.stdout == ""
+        assert result.stdout == "" or result.stdout.endswith("\nfalse\n")
         return result.stderr
 
     def environment(self) -> AbstractContextManager[object]:

@@ -5,20 +5,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import pairwise
 
-from bridge.aws.core.names import SERVICES, endpoint_variables
+from bridge.aws.core.names import endpoint_variables
 from bridge.system.shells import POSIX, POWERSHELL, SHELL
 
-DEAD_URL = "http://127.0.0.1:9"  # the port of "discard", which only root could serve
+DEAD_URL = "http://127.0.0.1:4"
+"""IANA has not assigned this port. Not 9, which users set themselves to guard a terminal: that must never be unset."""
+
+OTHER_SERVICES = "AWS_ENDPOINT_URL"
+"""For the services that hsmbridge lacks. After a failure, the terminal still has the user's real credentials."""
 
 _WITHOUT_VARIABLES = {"--stop", "--status", "--foreground"}
-
-
-def dead_endpoints(services: Iterable[str] = SERVICES) -> dict[str, str]:
-    """Return the variables that lead nowhere, for these services and for all that hsmbridge lacks."""
-    return {"AWS_ENDPOINT_URL": DEAD_URL, **endpoint_variables(DEAD_URL, services)}
 
 
 def dead_end(arguments: Sequence[str], commands: Collection[str]) -> Iterator[str]:
@@ -32,16 +31,17 @@ def dead_end(arguments: Sequence[str], commands: Collection[str]) -> Iterator[st
     if command not in (None, "login") or _WITHOUT_VARIABLES.intersection(arguments):
         return
 
-    variables = {**dead_endpoints(), "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
+    variables = {**endpoint_variables(DEAD_URL), "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false"}
     form = _format_in(arguments)
     if form == "env":
-        yield from (f"{name}={value}" for name, value in variables.items())
+        yield from (f"{name}={value}" for name, value in {**variables, OTHER_SERVICES: DEAD_URL}.items())
         return
 
     shell = SHELL
     if command == "login":
         shell = POWERSHELL if form == "powershell" else POSIX
     yield from (shell.export(name, value) for name, value in variables.items())
+    yield shell.export_default(OTHER_SERVICES, DEAD_URL)
     yield shell.failure
 
 

@@ -29,11 +29,12 @@ from bridge.engine.findings.strict_mode import default_size, stated_strictness
 from bridge.engine.keys.material import encode
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
+from bridge.production.home_declarations import declare
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import Properties
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import LOGIN
+from bridge.store.disk.layout import LOGIN, SERVICE
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.keys import PlannedKey
@@ -103,6 +104,8 @@ def make_ready(
             if cluster_id:
                 requested["cluster_id"] = cluster_id
             _require_shape(home, requested, first)
+            if properties:
+                declare(home / SERVICE, plan.properties.accepted, plan.properties.expected)
             return
 
         users, saved = _first_users(plan)
@@ -117,6 +120,7 @@ def make_ready(
         finish_cluster(clusters, now, cluster, users, plan, ca)
         with translate_errors(home):
             write_login(homes.folder(cluster) / LOGIN, saved)
+        declare(home / SERVICE, plan.properties.accepted, plan.properties.expected)
         save_first_cluster(records, {"cluster": cluster, "ready": True, "shape": shape})
 
 

@@ -18,7 +18,7 @@ from bridge.aws.core.records import Records
 from bridge.aws.http.published_address import published_address
 from bridge.aws.http.server_files import ServerInfo
 from bridge.aws.iam.identities import FIRST_REGION
-from bridge.cli.commands.aws.dead_end import dead_endpoints
+from bridge.cli.commands.aws.dead_end import DEAD_URL, OTHER_SERVICES
 from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.cluster_addresses import customer_ca
 from bridge.cli.session.login_file import LOGIN_VARIABLES, first_login, unusable_lines
@@ -91,7 +91,8 @@ def _stale_endpoints(url: str, services: Iterable[str]) -> Iterator[tuple[str, s
     """Yield the variables that an earlier or a failed command may have set, and that this one leaves out."""
     left_out = SERVICES.keys() - set(services)
     yield from endpoint_variables(url, left_out).items()
-    yield from dead_endpoints(left_out).items()
+    yield from endpoint_variables(DEAD_URL, left_out).items()
+    yield OTHER_SERVICES, DEAD_URL
 
 
 def _past_proxy(url: str) -> dict[str, str]:

@@ -24,7 +24,7 @@ class ProductionTest {
       new HsmBridgeContainer(System.getProperty("image", "hsmbridge"))
           .withTwin(Path.of("src/test/production"))
           .withMode("FIPS")
-          .withAsAws();
+          .withFindings("--expect=fips-triple-des=A test shows that FIPS mode refuses it");
 
   private Key key;
 

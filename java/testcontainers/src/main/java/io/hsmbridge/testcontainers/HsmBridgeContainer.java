@@ -16,8 +16,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
@@ -50,12 +51,12 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   private static final int API = 4566;
   private static final int HSM = 2223;
-  private static final Pattern FAILING = Pattern.compile("\"verdict\": ?\"(fails|may-fail)\"");
   private static final String TWIN = "HSMBRIDGE_TWIN";
   private static final String AS_AWS = "HSMBRIDGE_AS_AWS";
 
   private final List<String> twin = new ArrayList<>();
   private final ClientMounts clients = new ClientMounts(this);
+  private final ContainerReport report = new ContainerReport(this);
   private String user = "app";
   private String authority;
   private String adminPassword;
@@ -154,6 +155,18 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   }
 
   /**
+   * Says which findings fail the tests. By default all do that would or may fail in production.
+   *
+   * @param options {@code --accept}, {@code --expect} and {@code --fail-on} of {@code hsmbridge
+   *     report}, such as {@code "--expect=key-usage=A negative test"}
+   * @return this container
+   */
+  public HsmBridgeContainer withFindings(String... options) {
+    report.addOptions(options);
+    return this;
+  }
+
+  /**
    * Makes this a twin of the cluster that the files or folders describe. {@link #getUser()} is one
    * of its users; choose it with {@code withEnv("HSM_USER", name)}.
    *
@@ -225,7 +238,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    */
   @Override
   public String report() {
-    return runInContainer("hsmbridge", "report");
+    return report.text();
   }
 
   @Override
@@ -241,6 +254,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
     authority = login.authority;
     user = login.user;
     adminPassword = login.adminPassword;
+    report.begin();
     getLogs().lines().forEach(TwinLog::show);
 
     ContainerControl started = new ContainerControl(getDockerClient(), getContainerId());
@@ -271,16 +285,31 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
     return super.getContainerInfo();
   }
 
+  /**
+   * Logs the report, and removes the container.
+   *
+   * @throws AssertionError after that, for findings that {@link #assertNoFindings()} has not thrown
+   */
   @Override
-  protected void containerIsStopping(InspectContainerResponse info) {
+  public void stop() {
+    Optional<AssertionError> failure = Optional.empty();
     try {
-      if (authority != null) {
+      if (access != null) {
         logger().info("{}", report());
+        failure = report.failure(false);
       }
     } catch (RuntimeException e) {
-      logger().warn("There is no report: {}", e.getMessage());
+      // A test may have killed the container; with wrong options, no finding would ever fail.
+      if (isRunning()) {
+        failure = Optional.of(new AssertionError("There is no report: " + e.getMessage(), e));
+      }
     }
+
     disconnect();
+    super.stop();
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
   }
 
   private synchronized void disconnect() {
@@ -305,13 +334,18 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   /** Returns the output of a command; throws an unchecked exception if it fails. */
   String runInContainer(String... command) {
+    return run(Set.of(0), command).getStdout();
+  }
+
+  /** Runs a command; throws an unchecked exception unless it ends with one of the codes. */
+  ExecResult run(Set<Integer> exitCodes, String... command) {
     try {
       ExecResult result = execInContainer(command);
-      if (result.getExitCode() != 0) {
+      if (!exitCodes.contains(result.getExitCode())) {
         throw new IllegalStateException(
             String.join(" ", command) + " failed. " + result.getStderr());
       }
-      return result.getStdout();
+      return result;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -445,15 +479,16 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   /**
    * Fails if a program has done something that would fail in production since the container's
-   * start.
+   * start. {@link #stop()} checks that too.
    *
    * @throws AssertionError with the report
    * @throws IllegalStateException if the container does not run
    */
   @Override
   public void assertNoFindings() {
-    if (FAILING.matcher(runInContainer("hsmbridge", "report", "--json")).find()) {
-      throw new AssertionError(report());
+    Optional<AssertionError> failure = report.failure(true);
+    if (failure.isPresent()) {
+      throw failure.get();
     }
   }
 

@@ -1,0 +1,41 @@
+"""The findings that a home's hsmbridge.properties accepts or expects, for as long as the home exists."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from bridge.production.declarations import Declarations, Reasons
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import make_folder, replace_file
+from bridge.store.home.accepted_findings import set_accepted
+
+_FILE = Path("uses", "declared")
+
+
+def declare(folder: Path, accepted: Reasons, expected: Reasons) -> None:
+    """Replace the declarations of a home or of AWS's API, for its strict mode and its report.
+
+    Raises:
+        HsmError: if the folder cannot be written.
+    """
+    if Declarations(accepted, expected) == declared_in(folder):
+        return
+
+    with translate_errors(folder):
+        make_folder(folder / _FILE.parent)
+        replace_file(folder / _FILE, json.dumps([dict(accepted), dict(expected)]).encode())
+        set_accepted(folder, accepted)
+
+
+def declared_in(folder: Path) -> Declarations:
+    """Return the declarations of a folder with counts.
+
+    Raises:
+        HsmError: if the disk fails.
+    """
+    with translate_errors(folder):
+        try:
+            return Declarations(*json.loads((folder / _FILE).read_bytes()))
+        except FileNotFoundError:
+            return Declarations()
