@@ -42,6 +42,23 @@ def test_a_refusal_is_recorded_once(tree, home, line, error):
     assert errors_in(home) == {error: 1}
 
 
+@pytest.mark.parametrize(
+    ("line", "text"),
+    [
+        (
+            "generate-file --encoding pkcs11-provider-pem --filter attr.label=k",
+            "invalid value 'pkcs11-provider-pem' for",
+        ),
+        ("import masked-object", "unrecognized subcommand 'masked-object'"),
+    ],
+)
+def test_key_files_of_hsmbridge_are_usage_errors(tree, tmp_path, line, text):
+    refused = tree.run("cloudhsm-cli", "key", *line.split(), "--path", str(tmp_path / "key"), HSMBRIDGE_AS_AWS="true")
+    assert refused.returncode == 2
+    assert f"Error: {text}" in refused.stderr
+    assert "(key-files, documented)" in refused.stderr
+
+
 def test_a_command_that_needs_no_login_delivers_its_finding(tree, home):
     tree.cli("quorum token-sign list-timeouts")
     assert "token-timeouts" in {use.name for use in read_uses(home)}

@@ -129,7 +129,7 @@ def test_the_demo_works_and_leaves_nothing(folder):
     output = hsmbridge("demo").stdout
 
     assert "The demo has worked" in output
-    assert f"Created an HSM in {folder}" in output
+    assert f"Created 2 HSMs in {folder}" in output
     assert list((folder / "tmp").glob("hsmbridge-*")) == []
 
 

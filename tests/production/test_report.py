@@ -163,7 +163,7 @@ def test_status_mentions_the_report(home):
 
 def test_status_explains_the_strict_mode(home):
     set_strictness(home, Strictness.LIMITS)
-    assert f"strict with all programs while {home}/as-aws exists" in run(home, {}, "status").stdout
+    assert f"is strict. `hsmbridge strict off --home {home}` ends that" in run(home, {}, "status").stdout
     assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["as-aws"] == "limits"
 
 

@@ -40,7 +40,7 @@ def report(home, *options):
 
 @pytest.mark.parametrize(("hsms", "most"), [(1, 1500), (2, 3000), (3, 4500)])
 def test_a_rate_passes_only_if_productions_hsms_can_serve_it(tmp_path, hsms, most):
-    home = twin(tmp_path, "--hsms", "1", hsms=hsms)
+    home = twin(tmp_path, "--hsms", "1", "--as-aws=false", hsms=hsms)
     run(home, {}, "report", "--clear")
     generate_and_sign(home)
     enough = report(home, "--rate", str(most))

@@ -39,7 +39,7 @@ def test_each_user_of_init_has_the_files_password_and_options_override(save, tmp
 
     made = run(home, ADMIN | {"HSM_USER": "alice"}, "init", "--properties", save(FILE), "--mode", "non-fips")
 
-    assert f"Created an HSM in {home}" in made.stdout
+    assert f"Created 2 HSMs in {home}" in made.stdout
     assert "export HSM_USER=orders" in made.stdout
     assert "export HSMBRIDGE_KEYSTORE=" in made.stdout
     listed = answer(run(home, {"HSM_USER": "batch", "HSM_PASSWORD": "other-password"}, "key", "list"))

@@ -35,15 +35,7 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path, beside):
 def test_a_new_hsm1_is_recorded(tmp_path):
     assert run(tmp_path / "home", ADMIN | ALICE, "init", "--hsm-type", "hsm1.medium").exit_code == 0
     assert read_uses(tmp_path / "home") == {Observation("hsm1-new"): 1}
-    assert home_strictness(tmp_path / "home") is Strictness.OFF
-
-
-@pytest.mark.parametrize("command", ["init --as-aws", "--as-aws cluster create"])
-def test_strict_mode_refuses_a_new_hsm1_before_asking_for_passwords(tmp_path, command):
-    refused = run(tmp_path / "home", {"HSMBRIDGE_AS_AWS": ""}, *command.split(), "--hsm-type", "hsm1.medium")
-    assert refused.exit_code == 1
-    assert "Provided HsmType is not supported" in refused.output
-    assert list(tmp_path.iterdir()) == []
+    assert home_strictness(tmp_path / "home") is Strictness.ON
 
 
 def test_a_strict_twin_may_be_an_hsm1_and_has_two_hsms(tmp_path):

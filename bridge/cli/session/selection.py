@@ -173,7 +173,8 @@ new_strictness_options = options(
         metavar="[true|false]",
         expose_value=False,
         callback=_state_strictness,
-        help="Whether to refuse what AWS is known to refuse; true for a new cluster. Or $HSMBRIDGE_AS_AWS.",
+        help="Refuse what AWS is known to refuse, as HSMBRIDGE_AS_AWS=true does and a new cluster does anyway; "
+        "with false, as with HSMBRIDGE_AS_AWS=false, only report it.",
     ),
     _strict_option("--aws-limits"),
 )

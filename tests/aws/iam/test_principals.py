@@ -134,6 +134,7 @@ def test_running_server_without_any_principal_is_not_reused(served):
 def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path):
     home = tmp_path / "home"
     strict = {"HSMBRIDGE_AS_AWS": "true"}
+    assert run(home, {}, "aws", "--as-aws=false", "add-user", "first").exit_code == 0
     assert run(home, strict, "aws", *add_role(tmp_path, "111122223333", "x" * 1900)).exit_code == 0
     too_big = add_role(tmp_path, "111122223333", "x" * 2000)
     assert run(home, {}, "aws", *too_big).exit_code == 0

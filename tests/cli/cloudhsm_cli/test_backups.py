@@ -28,7 +28,7 @@ def test_restored_backup_is_a_clone(home, file, tmp_path):
     clone = tmp_path / "clone"
     assert answer(run(clone, SEALED, "cluster", "restore", file)) == {"home": str(clone), **about}
     assert answer(run(clone, ALICE, "key", "list")) == answer(run(home, ALICE, "key", "list"))
-    (hsm,) = answer(run(clone, {}, "cluster", "list"))["hsms"]
+    hsm, _ = answer(run(clone, {}, "cluster", "list"))["hsms"]
     assert hsm["serial-number"] != answer(run(home, {}, "cluster", "list"))["hsms"][0]["serial-number"]
     assert answer(run(clone, {}, "cluster", "add-hsm"))["hsm"]["keys"] == 1
 

@@ -28,7 +28,7 @@ def test_init_creates_an_hsm_with_its_first_users(tmp_path):
 
     assert result.exit_code == 0
     created, *_, first, _, second = result.stdout.splitlines()
-    assert created == f"Created an HSM in {home}, with the admin 'admin' and the crypto user 'carol'."
+    assert created == f"Created 2 HSMs in {home}, with the admin 'admin' and the crypto user 'carol'."
     assert first.startswith("  hsmbridge keytool -genkeypair -alias signer ")
     assert second.startswith("  hsmbridge jarsigner ")
     hsm = open_home(home)
@@ -54,11 +54,12 @@ def test_passwords_are_neither_shown_nor_stored_and_files_are_private(tmp_path):
     result = process(home, {**NEW, **PASSPHRASE}, "init")
 
     assert result.returncode == 0, result.stderr
+    files = [path for path in home.rglob("*") if path.is_file()]
     for secret in (NEW["HSMBRIDGE_ADMIN_PASSWORD"], NEW["HSM_PASSWORD"], PASSPHRASE["HSMBRIDGE_PASSPHRASE"]):
         assert secret not in result.stdout + result.stderr
-        assert not [file for file in home.iterdir() if secret.encode() in file.read_bytes()]
-    assert mode(home) == 0o700
-    assert {mode(file) for file in home.iterdir()} == {0o600}
+        assert not [file for file in files if secret.encode() in file.read_bytes()]
+    assert {mode(path) for path in (home, *home.rglob("*")) if path.is_dir()} == {0o700}
+    assert {mode(file) for file in files} == {0o600}
 
 
 def test_used_folder_is_refused_before_any_prompt(home):
@@ -213,7 +214,7 @@ def test_home_option_overrides_the_variable(tmp_path):
 def test_a_home_may_begin_with_a_quoted_tilde(tmp_path, source):
     environment, option = (Path("~/hsm"), []) if source == "variable" else (tmp_path / "other", ["--home=~/hsm"])
     result = process(environment, {**NEW, "HOME": str(tmp_path)}, "init", *option, cwd=tmp_path)
-    assert result.stdout.startswith(f"Created an HSM in {tmp_path}/hsm, "), result.stderr
+    assert result.stdout.startswith(f"Created 2 HSMs in {tmp_path}/hsm, "), result.stderr
     listed = process(Path("hsm"), NEW, "key", "list", cwd=tmp_path)
     assert listed.returncode == 0, listed.stdout
 

@@ -87,48 +87,20 @@ def test_strict_mode_allows_own_commands(home, tmp_path):
     }
 
 
-@pytest.mark.parametrize(
-    ("line", "row", "text"),
-    [
-        ("key generate-file --encoding masked-object", "key-files", "invalid value 'masked-object' for '--encoding"),
-        ("key generate-file --encoding pkcs11-provider-pem", "key-files", "invalid value 'pkcs11-provider-pem' for"),
-        ("cluster backup --key-file {new}/key {new}/file", "backup-by-order", "unrecognized subcommand 'backup'"),
-        ("cluster clone {new}/clone", "backup-by-order", "unrecognized subcommand 'clone'"),
-    ],
-)
-def test_strict_mode_makes_findings_usage_errors(home, tmp_path, line, row, text):
-    new = tmp_path / "new"
-    new.mkdir()
-    words = line.format(new=new).split()
-    if row == "key-files":
-        words += [*KEY, "--path", new / "file"]
-
-    refused = run(home, PIN | LAX, "--as-aws", *words)
-    assert refused.exit_code == 2
-    assert refused.stdout == ""
-    assert f"Error: {text}" in refused.stderr
-    assert f"({row}, documented)" in refused.stderr
-    assert not any(new.iterdir())
-    answer(run(home, PIN | LAX, *words))
-    assert {use.outcome: n for use, n in read_uses(home).items() if use.name in CLI_FINDINGS} == {"refused": 1, "": 1}
-
-
-def test_strict_mode_refuses_importing_a_masked_object(home, tmp_path):
+def test_strict_mode_allows_importing_a_masked_object(home, tmp_path):
+    set_strictness(home, Strictness.ON)
+    answer(run(home, {}, "cluster", "add-hsm"))
     path = ("--path", tmp_path / "masked")
     answer(run(home, PIN, "key", "generate-file", "--encoding", "masked-object", *KEY, *path))
     answer(run(home, PIN, "key", "delete", *KEY))
-    refused = run(home, PIN | LAX, "key", "import", "masked-object", *path, "--aws-limits")
-    assert refused.exit_code == 2
-    assert "unrecognized subcommand 'masked-object'" in refused.stderr
-    answer(run(home, PIN | LAX, "key", "import", "masked-object", *path))
-    assert ("key-files", "key import masked-object") in recorded_uses(home)
+    answer(run(home, PIN, "key", "import", "masked-object", *path))
+    assert ("own-options", "key import masked-object") in recorded_uses(home)
 
 
-def test_interactive_mode_continues_after_a_strict_refusal(home, tmp_path):
-    script = f"key import masked-object --path x\ncluster clone {tmp_path / 'clone'}\ncluster hsm-info\n"
-    result = run(home, STRICT, "interactive", stdin=script.encode())
-    assert result.stderr.count("Error: unrecognized subcommand") == 2
-    assert answer(result)["hsms"]
+def test_interactive_mode_continues_after_a_strict_refusal(home):
+    result = run(home, STRICT, "interactive", stdin=b"cluster mtls get-enforcement\ncluster hsm-info\n")
+    assert "(enforcement-without-login, documented)" in result.output
+    assert '"hsms"' in result.stdout
 
 
 def test_misspelt_strict_mode_value_is_refused(home, tmp_path):
@@ -153,9 +125,9 @@ def test_a_daemon_records_and_refuses(pristine_home, tmp_path):
     with running(pristine_home) as daemon:
         where = ("--endpoint", f"unix:{daemon.socket}")
         answer(run(tmp_path, ALICE, "key", "list", *where))
-        refused = run(tmp_path, PIN | LAX, "key", "import", "masked-object", "--path", "x", "--as-aws", *where)
-        assert refused.exit_code == 2
-        expected = {("own-options", "--endpoint"), OWN_LOGIN, ("key-files", "key import masked-object")}
+        line = "key generate-symmetric aes --label k --key-length-bytes 32 --attributes token=true --as-aws"
+        assert "Like AWS" in refusal(run(tmp_path, PIN | LAX, *line.split(), *where))
+        expected = {("own-options", "--endpoint"), OWN_LOGIN, ("token-attribute", "")}
         assert recorded_uses(daemon.home) == expected
 
 
