@@ -18,7 +18,9 @@ from support.short_folder import short_folder
 pytestmark = pytest.mark.programs
 
 FACTS = facts_of(Door.JAVA)
-NAMED = {fact.finding: fact.name for fact in FACTS if fact.finding}
+FINDING_OF = {fact.name: fact.finding for fact in FACTS if fact.finding}
+NAMED = set(FINDING_OF.values())
+OF_EC_KEYS = ["EcdsaInTls", "EcdsaWithoutProvider"]
 
 NO_SAFE_CALL = {
     "credentials-not-latin1": "it would write the password to a file, and try it in a form that may be wrong",
@@ -42,22 +44,22 @@ WITHOUT_A_KEY = [
 def test_every_inferred_finding_has_a_check_unless_no_safe_call_settles_it():
     inferred = {rule.name for rule in RULES_BY_INTERFACE["JCE"] if rule.evidence is Evidence.INFERRED}
 
-    assert inferred - NAMED.keys() == NO_SAFE_CALL.keys()
+    assert inferred - NAMED == NO_SAFE_CALL.keys()
 
 
-@pytest.mark.parametrize("finding", NAMED)
-def test_a_rule_names_the_check_that_settles_it(finding):
-    assert FINDINGS[finding].fact == f"java/{NAMED[finding]}.java"
+@pytest.mark.parametrize("finding", sorted(NAMED))
+def test_a_rule_names_a_check_that_settles_it(finding):
+    assert FINDINGS[finding].fact in [f"java/{name}.java" for name in FINDING_OF if FINDING_OF[name] == finding]
 
 
 def test_the_checks_cause_the_findings_that_they_name(daemon, out):
     answer(run(daemon.home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
 
-    probed = probe(daemon.home, out, "--persistent-keys", "--only", *NAMED.values())
+    probed = probe(daemon.home, out, "--persistent-keys", "--only", *FINDING_OF)
 
-    assert {probed.check(name)["refused"] for name in NAMED.values()} == {False}
+    assert {probed.check(name)["refused"] for name in FINDING_OF} == {False}
     # Only keytool causes the first, and only a search with the constant the second.
-    assert NAMED.keys() - {each.name for each in collect(daemon.home)} == {"keytool-other-secret", "extra-members"}
+    assert NAMED - {each.name for each in collect(daemon.home)} == {"keytool-other-secret", "extra-members"}
 
 
 @pytest.mark.parametrize("mode", ["fips", "non-fips"])
@@ -101,7 +103,7 @@ def test_nothing_that_needs_a_key_is_settled_if_the_cluster_creates_none(daemon,
 @pytest.mark.parametrize(
     ("operation", "checks"),
     [
-        ("sign", ["EcdsaWithSha1", "EcdsaWithoutProvider", "HmacOfTooMuch", "SignWithoutPermission"]),
+        ("sign", ["EcdsaInTls", "EcdsaWithSha1", "EcdsaWithoutProvider", "HmacOfTooMuch", "SignWithoutPermission"]),
         ("wrap", ["WrapOfKeyThatStays", "WrapOfSoftwareKey", "WrapWithTrusted"]),
         ("unwrap", ["CbcUnwrapWithZeroIv", "ChangedWrappedKey", "UnwrapWithoutTrust"]),
         ("import", ["MoreKeySpecs", "SoftwareKeyInInit"]),
@@ -143,10 +145,11 @@ def test_parameters_that_only_some_modes_refuse_settle_nothing(daemon, out, tmp_
     [
         # SunEC can sign with a key that it reads in clear, but production's keys stay in the HSM.
         (stand_ins.LETS_SUNEC_TAKE_KEYS, "EcdsaWithoutProvider", True),
+        (stand_ins.LETS_SUNEC_TAKE_KEYS, "EcdsaInTls", True),
         (stand_ins.SECOND_PROVIDER_IS_EMPTY, "SecondProvider", True),
         (stand_ins.STORES_NO_HMAC_SHA1, "StoreImportsHmacKey", None),
     ],
-    ids=["clear keys", "second provider", "one kind of HMAC"],
+    ids=["clear keys", "clear keys in TLS", "second provider", "one kind of HMAC"],
 )
 def test_a_finding_is_not_removed_by_its_easiest_form(daemon, out, tmp_path, change, check, is_refused):
     answer(run(daemon.home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
@@ -166,3 +169,37 @@ def test_a_finding_with_several_ways_needs_one_answer_for_all(daemon, out, tmp_p
     assert "Mac AES-CMAC" not in probed.check("ShortNames")["seen"]
     assert "Cipher AES," in probed.check("ShortNames")["seen"]
     assert probed.check("OaepLabel")["refused"] is True
+
+
+def with_security_property(line, folder):
+    (folder / "own.security").write_text(line)
+    return {"JDK_JAVA_OPTIONS": f"-Djava.security.properties={folder / 'own.security'}"}
+
+
+def test_the_hsm_signs_at_both_ends_of_both_handshakes(daemon, out):
+    certificates = 2
+
+    assert probe(daemon.home, out, "--only", "EcdsaInTls").having("same") == ["EcdsaInTls"]
+    report = run(daemon.home, {}, "report", "--verbose").stdout
+
+    assert f"{certificates + 2 * 2} sign EC" in " ".join(report.split())
+    assert "provider-by-key-ec" in report
+
+
+def test_a_jvm_that_prefers_cloudhsm_settles_nothing_about_ec_keys(daemon, out, tmp_path):
+    preferring = with_security_property("jdk.security.provider.preferred=Group.SHA2ECDSA:CloudHSM", tmp_path)
+
+    probed = probe(daemon.home, out, "--only", *OF_EC_KEYS, **preferring)
+
+    for name in OF_EC_KEYS:
+        assert probed.check(name)["outcome"] == "skipped"
+        assert "before SunEC" in probed.check(name)["seen"]
+
+
+def test_a_jvm_that_forbids_a_protocol_settles_nothing_about_tls(daemon, out, tmp_path):
+    forbidding = with_security_property("jdk.tls.disabledAlgorithms=TLSv1.2", tmp_path)
+
+    probed = probe(daemon.home, out, "--only", "EcdsaInTls", **forbidding)
+
+    assert probed.check("EcdsaInTls")["seen"].startswith("its control has failed")
+    assert "refused" not in probed.check("EcdsaInTls")

@@ -25,7 +25,7 @@ from support.short_lived import QUICK_START
 
 pytestmark = pytest.mark.programs
 
-NAMED = {fact.finding: fact.name for fact in facts_of(Door.JAVA) if fact.finding}
+FINDING_OF = {fact.name: fact.finding for fact in facts_of(Door.JAVA) if fact.finding}
 NAMED_BY_DEFAULT = [fact.name for fact in facts_of(Door.JAVA) if fact.finding and not fact.is_persistent]
 SIGNS_WITH_P1363 = Path(__file__).parent / "java/SignsWithP1363.java"
 THREE = ["NoP1363Format", "OaepLabel", "RsaWithoutExponent"]
@@ -51,7 +51,7 @@ def twin_with(*files):
     with short_folder() as folder:
         home = folder / "home"
         options = [word for file in files for word in ("--twin", file)]
-        created = run(home, ADMIN | ALICE, "init", "--hsms", "2", *options)
+        created = run(home, ADMIN | ALICE, "init", "--as-aws=false", *options)
         assert created.exit_code == 0, created.output
         with serving(Daemon(home)):
             yield home
@@ -138,12 +138,23 @@ def refusing_all(measured, folder):
 def test_the_strict_mode_can_refuse_every_settled_refusal(measured, out, tmp_path):
     with twin_with(refusing_all(measured, tmp_path)) as home:
         answer(run(home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
-        probed = probe(home, out, "--persistent-keys", "--only", *NAMED.values(), **STRICT)
+        probed = probe(home, out, "--persistent-keys", "--only", *FINDING_OF, **STRICT)
 
-    refusals = {name for name in NAMED if FINDINGS[name].effect is Effect.REFUSE}
-    not_refused = {name for name in refusals if not probed.check(NAMED[name]).get("refused")}
-    # hsmbridge refuses a cipher's name only in init, and the last one only in keytool.
-    assert not_refused == {"names-by-oid", "short-names", "keytool-other-secret"}
+    refusals = {check: name for check, name in FINDING_OF.items() if FINDINGS[name].effect is Effect.REFUSE}
+    not_refused = {name for check, name in refusals.items() if not probed.check(check).get("refused")}
+    # hsmbridge refuses a cipher's name only in init, and a secret only in keytool. JCA drops a refusal in its search.
+    assert not_refused == {"names-by-oid", "short-names", "keytool-other-secret", "provider-by-key-ec"}
+
+
+@pytest.mark.parametrize("check", ["EcdsaInTls", "EcdsaWithoutProvider"])
+@pytest.mark.parametrize(("is_refused", "verdict"), [(True, "fails"), (False, "passes")])
+def test_the_result_decides_about_an_ec_key_without_a_provider(measured, out, tmp_path, check, is_refused, verdict):
+    with twin_with(refusing_all(measured, tmp_path) if is_refused else measured["alike"].file) as home:
+        probe(home, out, "--only", check, **STRICT)
+        report = answer(run(home, {}, "report", "--json"))
+
+    assert report["verdict"] == verdict
+    assert [each["row"] for each in report["refused"]] == ["provider-by-key-ec"] * is_refused
 
 
 def test_a_refused_import_leaves_no_key(measured, out, tmp_path):

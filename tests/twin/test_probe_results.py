@@ -54,6 +54,29 @@ def test_all_checks_of_a_finding_must_agree(tmp_path, second):
     assert plan_from(tmp_path, result(REFUSES_LABELS, second)).probed.refused == {}
 
 
+def of_ec_keys(**refused):
+    outcomes = {True: "different", False: "same"}
+    return result(*(check(name, "provider-by-key-ec", seen, outcomes[seen]) for name, seen in refused.items()))
+
+
+@pytest.mark.parametrize("is_refused", [True, False])
+@pytest.mark.parametrize(
+    "names", [["EcdsaInTls", "EcdsaWithoutProvider"], ["EcdsaWithoutProvider"]], ids=["both", "0.8.0"]
+)
+def test_the_checks_of_ec_keys_settle_their_finding_if_they_agree(tmp_path, names, is_refused):
+    plan = plan_from(tmp_path, of_ec_keys(**dict.fromkeys(names, is_refused)))
+
+    assert plan.probed.refused == {"provider-by-key-ec": is_refused}
+
+
+def test_the_finding_of_ec_keys_stays_if_only_tls_works(tmp_path):
+    plan = plan_from(tmp_path, of_ec_keys(EcdsaInTls=False, EcdsaWithoutProvider=True))
+
+    assert plan.probed.refused == {}
+    (note,) = plan.notes
+    assert "your cluster differs: 'EcdsaWithoutProvider'" in note
+
+
 def test_a_mode_that_only_the_probe_knows_is_named(tmp_path):
     plan = plan_from(tmp_path, result(REFUSES_LABELS, mode="fips"))
 
