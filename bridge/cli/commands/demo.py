@@ -82,7 +82,7 @@ _REPORT = """
 # The keys in the HSM.
 hsmbridge keys
 
-# The program has run to its end here. Would it in production?
+# The program has run to its end. Would it work in production?
 hsmbridge report --expect "key-not-extractable=The program shows this refusal"
 """
 
@@ -118,7 +118,9 @@ def demo(keep: Path | None) -> None:
             click.echo(f"\nEverything is in {printable(folder)}. To continue there:")
             click.echo(f"  cd {for_shell(folder)}\n  {SHELL.read_script(folder / LOGIN)}")
 
-    click.echo("\nThe demo has worked: the report names the line of Vault.java that AWS would refuse, and the remedy.")
+    click.echo(
+        "\nThe demo has worked: the report names the line of Vault.java that loses data with AWS, and the remedy."
+    )
     click.echo("Next, try your own code: in a JUnit test (docs/testing/junit.md), or by hand (docs/first-steps.md).")
 
 

@@ -36,12 +36,12 @@ def test_the_export_is_refused_after_the_jar_is_verified(output):
 
 def test_the_report_has_one_finding_with_its_line_and_remedy(folder, output):
     lines = (folder / "Vault.java").read_text().splitlines()
-    (number,) = (number for number, line in enumerate(lines, 1) if "P1363" in line)
+    (number,) = (number for number, line in enumerate(lines, 1) if "gcm.doFinal" in line)
     report = output.partition("$ hsmbridge report ")[2]
 
-    assert list(objections(folder / "hsm", of_the_test="key-not-extractable")) == ["ecdsa-p1363"]
+    assert list(objections(folder / "hsm", of_the_test="key-not-extractable")) == ["gcm-iv-not-read"]
     assert f"at Vault.main(Vault.java:{number})" in report
-    assert "Use `…withECDSA`, and convert its DER signature to P1363." in report
+    assert "Store what `getIV()` returns after each `doFinal` or `wrap`." in report
 
 
 def test_keep_saves_the_files_and_the_login(folder, output):

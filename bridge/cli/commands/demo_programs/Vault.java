@@ -1,13 +1,13 @@
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.InvalidKeyException;
-import java.security.KeyPairGenerator;
-import java.security.Signature;
+import java.security.SecureRandom;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
 
-/** Creates a key that must stay in the HSM, tries to export it, and signs a token. */
+/** Creates a key that must stay in the HSM, tries to export it, and encrypts a record. */
 public final class Vault {
   public static void main(String[] args) throws Exception {
     KeyAttributesMap attributes = new KeyAttributesMap();
@@ -29,12 +29,12 @@ public final class Vault {
       System.out.println("  " + refusal.getMessage());
     }
 
-    // JWTs need this format. The JDK has it, so a test with a file keystore passes.
-    KeyPairGenerator pairs = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    pairs.initialize(256);
-    Signature signature = Signature.getInstance("SHA256withECDSAinP1363Format", "CloudHSM");
-    signature.initSign(pairs.generateKeyPair().getPrivate());
-    signature.update("a token".getBytes());
-    System.out.println("Signed a token with " + signature.sign().length + " bytes.");
+    // With a file keystore, this IV decrypts the record later. The HSM takes an IV of its own.
+    byte[] iv = new byte[12];
+    new SecureRandom().nextBytes(iv);
+    Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
+    gcm.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, iv));
+    byte[] record = gcm.doFinal("a record".getBytes());
+    System.out.println("Encrypted a record into " + record.length + " bytes.");
   }
 }
