@@ -1,8 +1,8 @@
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
-import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -19,7 +19,11 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.Destroyable;
 
-/** TLS in which both sides have their keys in the HSM; JSSE finds the provider by the key, without its name. */
+/**
+ * TLS in which both sides have their keys in the HSM; JSSE finds the provider by the key, without its name.
+ *
+ * <p>EC keys would need the security property {@code jdk.security.provider.preferred}, or SunEC would take them.
+ */
 public final class TlsMutual {
   private TlsMutual() {}
 
@@ -42,10 +46,11 @@ public final class TlsMutual {
   }
 
   private static KeyPair generate(String label) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", CloudHsmProvider.PROVIDER_NAME);
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", CloudHsmProvider.PROVIDER_NAME);
     generator.initialize(
         new KeyPairAttributesMapBuilder()
-            .withPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256)
+            .withPublic(KeyAttribute.MODULUS_BITS, 2048)
+            .withPublic(KeyAttribute.PUBLIC_EXPONENT, BigInteger.valueOf(65537).toByteArray())
             .withPublic(KeyAttribute.LABEL, label + ":Public")
             .withPrivate(KeyAttribute.LABEL, label)
             .withPrivate(KeyAttribute.EXTRACTABLE, false)

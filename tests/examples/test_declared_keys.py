@@ -6,11 +6,13 @@ from support.docs.pages import block
 from support.examples.builds import project_of
 from support.examples.projects import output_of
 from support.needs import needs
+from support.paths import ROOT
 
 pytestmark = needs("mvn")
 
 PASSES = "hsmbridge: Nothing was used that AWS is known to refuse."
 FILE = "src/test/resources/hsmbridge.properties"
+PREFERRED = ROOT / "tests/junit/trials/tls/preferred.security"
 TESTS = "src/test/java/com/example/invoices"
 
 
@@ -23,6 +25,20 @@ def test_spring_boot_serves_https_from_the_hsm(tmp_path_factory):
     block("https-test-run").assert_part_of(block("spring-https-example").text)
     block("https-test-output").assert_lines_in(log)
     block("first-test-pass").assert_lines_in(log)
+
+
+def test_https_with_an_ec_key_needs_the_security_property(tmp_path_factory):
+    project = project_of("spring-https", tmp_path_factory)
+    project.edit(FILE, "rsa 2048", "ec secp256r1")
+    project.write("preferred.security", PREFERRED.read_text())
+
+    without = project.maven("test")
+    preferring = output_of(project.maven("test", "-DargLine=-Djava.security.properties=preferred.security"))
+
+    assert without.returncode != 0
+    assert "(provider-by-key-ec)" in without.stdout
+    assert PREFERRED.read_text().strip() in without.stdout
+    assert PASSES in preferring
 
 
 def test_a_module_signs_through_sunpkcs11_in_parallel_forks(tmp_path_factory):

@@ -8,6 +8,7 @@ from junit.trials.running import Outcome, Result, Trial
 from support.docs.pages import prose_of
 
 _NO_MESSAGES = ("configure-jce ", "keys.load(")
+_ONLY_THE_FINDING = "java.lang.AssertionError: This may fail in production."
 
 
 def check_trial(trial: Trial, outcomes: Mapping[str, Outcome]) -> None:
@@ -17,7 +18,9 @@ def check_trial(trial: Trial, outcomes: Mapping[str, Outcome]) -> None:
         _assert_works(usual)
         return
 
-    assert bool(usual.trace) == (trial.result is Result.FAILS), usual.trace
+    assert usual.trace
+    if trial.result is Result.MAY_FAIL:
+        assert usual.trace.startswith(_ONLY_THE_FINDING), usual.trace
     assert trial.finding or trial.message
     assert trial.message in usual.trace
     if trial.finding:
@@ -27,10 +30,10 @@ def check_trial(trial: Trial, outcomes: Mapping[str, Outcome]) -> None:
 
 
 def _assert_shows_finding(trial: Trial, usual: Outcome) -> None:
-    """A failure has the finding, the team's line and the remedy. After a pass, the report has them."""
-    finding = usual.findings()[trial.finding]
-    shown = usual.trace or "\n".join([finding["row"], finding["remedy"], *(f"Place: {at}" for at in finding["places"])])
+    """A failure has the finding, the team's line and the remedy."""
+    shown = usual.trace
 
+    assert trial.finding in usual.findings()
     assert trial.finding in shown
     assert re.search(r"Place: .*Test\.java:\d+\)", shown), shown
     if trial.section:

@@ -25,7 +25,7 @@ class Result(StrEnum):
     """How the way ends that a library's own documentation shows."""
 
     WORKS = "works"
-    MAY_FAIL = "may fail with AWS"  # the test passes, with a note
+    MAY_FAIL = "may fail with AWS"  # the library does its work, and the finding fails the test
     FAILS = "fails"
 
 

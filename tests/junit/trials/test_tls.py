@@ -1,4 +1,4 @@
-"""The libraries for TLS. Their tests try TLS 1.2 and 1.3, with an RSA key and an EC key."""
+"""The libraries for TLS. Their tests try TLS 1.2 and 1.3, with an RSA key unless they name EC."""
 
 import pytest
 
@@ -11,15 +11,35 @@ pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tls"
 NO_BORINGSSL = ("-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true",)
+PREFERRED = ("-Djava.security.properties={folder}/preferred.security",)
 BOTH_ENDS = "TLS server and client"
 KEY_MANAGER = ("JDK key manager", "")
+JDK_CLIENT = ("JDK HttpClient", "")
+APACHE = ("Apache HttpClient", "httpclient5")
+TOMCAT = ("Tomcat", "tomcat-embed-core")
 JETTY = ("Jetty", "jetty-server")
 NETTY = ("Netty", "netty-handler")
 GRPC = ("gRPC", "grpc-netty-shaded")
 
+
+def with_ec_key(library: tuple[str, str], use: str, test: str) -> Trial:
+    return Trial(
+        *library,
+        use,
+        f"EcKeyTest.{test}",
+        Result.MAY_FAIL,
+        "provider-by-key-ec",
+        f"PreferredProviderTest.{test}",
+        "tls-with-an-ec-key",
+        PREFERRED,
+    )
+
+
 TRIALS = (
-    Trial("Tomcat", "tomcat-embed-core", "TLS server", "TomcatTest.serves", section="tomcat"),
+    Trial(*TOMCAT, "TLS server", "TomcatTest.serves", section="tomcat"),
+    with_ec_key(TOMCAT, "TLS server, EC key", "tomcat"),
     Trial(*JETTY, "TLS server, a few handshakes", "JettyTest.serves"),
+    with_ec_key(JETTY, "TLS server, EC key", "jetty"),
     Trial(
         *JETTY,
         "TLS server, many handshakes",
@@ -29,8 +49,10 @@ TRIALS = (
         "JettyTest.servesManyWithCopy",
         "jetty",
     ),
-    Trial("Apache HttpClient", "httpclient5", "TLS client", "ApacheClientTest.showsCertificate"),
-    Trial("JDK HttpClient", "", "TLS client", "JdkClientTest.showsCertificate"),
+    Trial(*APACHE, "TLS client", "ApacheClientTest.showsCertificate"),
+    with_ec_key(APACHE, "TLS client, EC key", "apacheClient"),
+    Trial(*JDK_CLIENT, "TLS client", "JdkClientTest.showsCertificate"),
+    with_ec_key(JDK_CLIENT, "TLS client, EC key", "jdkClient"),
     Trial(
         *KEY_MANAGER,
         "TLS after `load(null, null)`",
@@ -59,15 +81,8 @@ TRIALS = (
         "netty",
     ),
     Trial(*NETTY, f"{BOTH_ENDS}: BoringSSL, RSA `PrivateKey`", "NettyTest.takesRsaKey"),
-    Trial(
-        *NETTY,
-        f"{BOTH_ENDS}: BoringSSL, EC `PrivateKey`",
-        "NettyTest.takesEcKey",
-        Result.MAY_FAIL,
-        "provider-by-key-ec",
-        "NettyTest.takesKeyManagersWithJdk",
-        "netty",
-    ),
+    with_ec_key(NETTY, f"{BOTH_ENDS}: BoringSSL, EC `PrivateKey`", "nettyWithBoringSsl"),
+    with_ec_key(NETTY, f"{BOTH_ENDS}: the JDK's TLS, key manager, EC key", "nettyWithJdk"),
     Trial(
         *NETTY,
         f"{BOTH_ENDS}: the JDK's TLS, `PrivateKey`",
@@ -96,6 +111,7 @@ TRIALS = (
         "GrpcTest.takesContextsWithJdk",
         "grpc",
     ),
+    with_ec_key(GRPC, f"{BOTH_ENDS}: the JDK's TLS, EC key", "grpcWithJdk"),
 )
 
 
@@ -109,6 +125,13 @@ def test_the_use_ends_as_the_table_says(trial, outcomes):
 )
 def test_both_the_server_and_the_client_fail(trial, outcomes):
     assert "Multiple Failures (2 failures)" in outcomes[trial.usual].trace
+
+
+@pytest.mark.parametrize(
+    "test", ["leavesSoftwareKeysToTheJdk", "leavesCertificatesToTheJdk", "signsOnceForEachHandshake"]
+)
+def test_preferring_cloudhsm_moves_no_other_work_into_the_hsm(test, outcomes):
+    assert outcomes[f"PreferredProviderTest.{test}"].trace == ""
 
 
 def test_tomcats_note_says_that_it_is_harmless(outcomes):

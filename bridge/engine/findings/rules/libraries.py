@@ -4,6 +4,7 @@ import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
+from bridge.engine.findings.rules.keystore import IN_TLS
 from bridge.engine.findings.rules.rule import FindingRule
 from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
 
@@ -30,6 +31,10 @@ _KEEP_THE_KEYSTORE = (
     "The library copies or changes the keystore. Give it a `KeyManagerFactory` or an `SSLContext` that you have made "
     "from CloudHSM's keystore, or the key itself"
 )
+_PREFER_FOR_TLS = (
+    "For TLS, use an RSA key. Or put `jdk.security.provider.preferred=Group.SHA2ECDSA:CloudHSM` into a file, and start "
+    "Java with `-Djava.security.properties=FILE`, in production too"
+)
 _DATA_KEY = (
     "Keep the library's work on data out of the HSM: give it a data key in software, and let the HSM only encrypt and "
     "decrypt that key"
@@ -53,6 +58,8 @@ class LibraryRemedy(NamedTuple):
 
 
 LIBRARIES: Sequence[LibraryRemedy] = (
+    # No library's option for a provider reaches the JDK's TLS.
+    LibraryRemedy(_ANY_LIBRARY, ("provider-by-key-ec",), _PREFER_FOR_TLS, "tls-with-an-ec-key", IN_TLS),
     LibraryRemedy(
         ("org.springframework.security.oauth2.jwt.",),
         _NO_BYTES,
@@ -144,12 +151,18 @@ LIBRARIES: Sequence[LibraryRemedy] = (
         "grpc",
     ),
     LibraryRemedy(
+        ("io.netty.handler.ssl.JdkDelegatingPrivateKeyMethod",),
+        ("provider-by-key-ec",),
+        _PREFER_FOR_TLS,
+        "tls-with-an-ec-key",
+    ),
+    LibraryRemedy(
         (
             "io.netty.handler.ssl.PemPrivateKey",
             "io.netty.handler.ssl.SslContext.buildKeyStore",
             "io.netty.handler.ssl.JdkDelegatingPrivateKeyMethod",
         ),
-        _NO_BYTES + _NO_PROVIDER,
+        (*_NO_BYTES, "key-in-other-provider"),
         "Call `sslProvider(SslProvider.JDK)` on Netty's `SslContextBuilder`, and give it a `KeyManagerFactory`",
         "netty",
     ),

@@ -15,7 +15,7 @@ class ApacheClientTest {
     Handshake.tryAll(ApacheClientTest::call);
   }
 
-  private static String call(Handshake handshake) throws Exception {
+  static String call(Handshake handshake) throws Exception {
     SSLContext context =
         SSLContexts.custom()
             .loadKeyMaterial(

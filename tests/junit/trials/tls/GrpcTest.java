@@ -69,7 +69,7 @@ class GrpcTest {
     return GrpcPeer.answer(NettySslContextChannelCredentials.create(context), handshake.protocol());
   }
 
-  private static String serveWithJdk(Handshake handshake) throws Exception {
+  static String serveWithJdk(Handshake handshake) throws Exception {
     KeyManagerFactory keyManagers = handshake.keyManagers();
 
     SslContextBuilder builder = SslContextBuilder.forServer(keyManagers);
@@ -78,7 +78,7 @@ class GrpcTest {
     return GrpcPeer.call(credentials, handshake.protocol());
   }
 
-  private static String callWithJdk(Handshake handshake) throws Exception {
+  static String callWithJdk(Handshake handshake) throws Exception {
     KeyManagerFactory keyManagers = handshake.keyManagers();
     TrustManagerFactory trustManagers = Peer.trustManagers();
 

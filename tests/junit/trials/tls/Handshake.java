@@ -15,17 +15,16 @@ record Handshake(String label, String protocol) {
   /** So many handshakes are enough for hsmbridge to find a habit. */
   static final int MANY = 30;
 
-  static final Handshake ANY = new Handshake("ec", "TLSv1.3");
+  static final Handshake ANY = new Handshake("rsa", "TLSv1.3");
 
   /** A use of a library. It returns what the peer has seen, as {@link Peer#describe} does. */
   interface Use {
     String connect(Handshake handshake) throws Exception;
   }
 
-  /** Tries TLS 1.3 and 1.2, with the RSA key and with the EC key. */
+  /** Tries TLS 1.3 and 1.2, with the RSA key. {@link EcKeyTest} has the other keys. */
   static void tryAll(Use use) throws Exception {
     tryWith("rsa", use);
-    tryWith("ec", use);
   }
 
   /** Tries the client even if the server fails, and reports both failures. */

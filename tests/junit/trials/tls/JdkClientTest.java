@@ -57,12 +57,15 @@ class JdkClientTest {
   void hasSeveralPairs() throws Exception {
     KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("SunX509");
     keyManagers.init(Application.keyStore(), Application.PASSWORD);
-    Handshake.tryAll(handshake -> call(handshake, keyManagers));
+    Handshake.tryWith("rsa", handshake -> call(handshake, keyManagers));
+    Handshake.tryWith("plain", handshake -> call(handshake, keyManagers));
   }
 
   @Test
   void choosesOnePair() throws Exception {
-    Handshake.tryAll(h -> call(h, keyManagersOf(h.label(), Application.keyStore())));
+    Handshake.Use use = h -> call(h, keyManagersOf(h.label(), Application.keyStore()));
+    Handshake.tryWith("rsa", use);
+    Handshake.tryWith("plain", use);
   }
 
   @Test
@@ -79,9 +82,9 @@ class JdkClientTest {
 
   private static void callOften(KeyManagerFactory keyManagers) throws Exception {
     for (int i = 0; i < Handshake.MANY; i++) {
-      assertEquals("TLSv1.3 CN=ec", call(Handshake.ANY, keyManagers));
+      assertEquals("TLSv1.3 CN=rsa", call(Handshake.ANY, keyManagers));
     }
-    Application.assertHsmDid("sign", "ec");
+    Application.assertHsmDid("sign", "rsa");
   }
 
   /** AWS's page on the keystore shows this call of load first. */
@@ -112,7 +115,7 @@ class JdkClientTest {
     return keyManagers;
   }
 
-  private static String call(Handshake handshake, KeyManagerFactory keyManagers) throws Exception {
+  static String call(Handshake handshake, KeyManagerFactory keyManagers) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keyManagers.getKeyManagers(), Peer.trustManagers().getTrustManagers(), null);
     HttpClient client = HttpClient.newBuilder().sslContext(context).build();

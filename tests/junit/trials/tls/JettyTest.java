@@ -31,7 +31,7 @@ class JettyTest {
 
   @Test
   void serves() throws Exception {
-    Handshake.tryAll(handshake -> serve(handshake, withKeyStore(handshake), 1));
+    Handshake.tryAll(JettyTest::serveOnce);
   }
 
   @Test
@@ -41,18 +41,20 @@ class JettyTest {
 
   @Test
   void servesManyWithCopy() throws Exception {
-    Handshake.tryAll(handshake -> serve(handshake, withCopy(handshake), 1));
+    Handshake.tryAll(JettyTest::serveOnceWithCopy);
     serve(Handshake.ANY, withCopy(Handshake.ANY), Handshake.MANY);
   }
 
   @Test
   void choosesByAlias() throws Exception {
-    Handshake.tryAll(
+    Handshake.Use use =
         handshake -> {
           SslContextFactory.Server factory = withAllPairs();
           factory.setCertAlias(handshake.label());
           return serve(handshake, factory, 1);
-        });
+        };
+    Handshake.tryWith("rsa", use);
+    Handshake.tryWith("plain", use);
   }
 
   @Test
@@ -96,6 +98,14 @@ class JettyTest {
             }));
 
     assertEquals(List.of("stranger"), admittedBy(factory));
+  }
+
+  static String serveOnce(Handshake handshake) throws Exception {
+    return serve(handshake, withKeyStore(handshake), 1);
+  }
+
+  static String serveOnceWithCopy(Handshake handshake) throws Exception {
+    return serve(handshake, withCopy(handshake), 1);
   }
 
   private static SslContextFactory.Server withKeyStore(Handshake handshake) throws Exception {

@@ -18,28 +18,25 @@ import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.security.PrivateKey;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Netty, as in the Javadoc of SslContextBuilder. It chooses BoringSSL if it has netty-tcnative. */
 class NettyTest {
-  private static EventLoopGroup threads;
+  /** Other classes use it too, so it is a daemon that ends with the JVM. */
+  private static final EventLoopGroup THREAD =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("netty", true), NioIoHandler.newFactory());
 
   @BeforeAll
-  static void start() {
+  static void loadBoringSsl() {
     OpenSsl.ensureAvailability();
-    threads = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  }
-
-  @AfterAll
-  static void stop() {
-    threads.shutdownGracefully(0, Peer.PATIENCE_SECONDS, SECONDS).syncUninterruptibly();
   }
 
   @Test
@@ -51,9 +48,15 @@ class NettyTest {
 
   @Test
   void takesKeyManagersWithJdk() {
-    Handshake.tryBothEnds(
-        handshake -> serve(handshake, jdkServer(handshake.keyManagers())),
-        handshake -> call(handshake, jdkClient(handshake.keyManagers(), Peer.trustManagers())));
+    Handshake.tryBothEnds(NettyTest::serveWithJdk, NettyTest::callWithJdk);
+  }
+
+  static String serveWithJdk(Handshake handshake) throws Exception {
+    return serve(handshake, jdkServer(handshake.keyManagers()));
+  }
+
+  static String callWithJdk(Handshake handshake) throws Exception {
+    return call(handshake, jdkClient(handshake.keyManagers(), Peer.trustManagers()));
   }
 
   private static SslContext jdkServer(KeyManagerFactory keyManagers) throws Exception {
@@ -78,11 +81,6 @@ class NettyTest {
     serveAndCallWithKey("rsa");
   }
 
-  @Test
-  void takesEcKey() throws Exception {
-    serveAndCallWithKey("ec");
-  }
-
   /** Netty chooses this SslProvider by itself if it lacks netty-tcnative. */
   @Test
   void takesKeyWithJdk() {
@@ -91,7 +89,8 @@ class NettyTest {
         h -> call(h, clientWithKey(h).sslProvider(SslProvider.JDK).build()));
   }
 
-  private static void serveAndCallWithKey(String label) throws Exception {
+  static void serveAndCallWithKey(String label) throws Exception {
+    OpenSsl.ensureAvailability();
     Handshake.tryWith(label, handshake -> serve(handshake, serverWithKey(handshake).build()));
     Handshake.tryWith(label, handshake -> call(handshake, clientWithKey(handshake).build()));
   }
@@ -118,7 +117,7 @@ class NettyTest {
             channel.pipeline().addLast(context.newHandler(channel.alloc()), new EmptyPage());
           }
         };
-    var bootstrap = new ServerBootstrap().group(threads).channel(NioServerSocketChannel.class);
+    var bootstrap = new ServerBootstrap().group(THREAD).channel(NioServerSocketChannel.class);
     Channel server = bootstrap.childHandler(initializer).bind(Peer.ANY_PORT).sync().channel();
 
     try {
@@ -140,7 +139,7 @@ class NettyTest {
               channel.pipeline().addLast(tls, request);
             }
           };
-      var bootstrap = new Bootstrap().group(threads).channel(NioSocketChannel.class);
+      var bootstrap = new Bootstrap().group(THREAD).channel(NioSocketChannel.class);
       bootstrap.handler(initializer).connect(Peer.HOST, peer.port()).sync();
       return request.body.get(Peer.PATIENCE_SECONDS, SECONDS);
     }

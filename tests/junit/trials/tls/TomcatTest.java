@@ -17,7 +17,7 @@ class TomcatTest {
     Handshake.tryAll(TomcatTest::serve);
   }
 
-  private static String serve(Handshake handshake) throws Exception {
+  static String serve(Handshake handshake) throws Exception {
     Security.addProvider(Application.HSM);
     var host = new SSLHostConfig();
     var certificate = new SSLHostConfigCertificate(host, SSLHostConfigCertificate.Type.UNDEFINED);

@@ -1,0 +1,58 @@
+import java.security.Security;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The uses that work with an RSA key, with EC keys. None of them can name a provider. */
+class EcKeyTest {
+
+  @BeforeAll
+  static void addProvider() {
+    Security.addProvider(Application.HSM);
+  }
+
+  @Test
+  void tomcat() throws Exception {
+    tryEachCurve(TomcatTest::serve);
+  }
+
+  @Test
+  void jetty() throws Exception {
+    Handshake.tryWith("ec", JettyTest::serveOnce);
+    Handshake.tryWith("ec", JettyTest::serveOnceWithCopy);
+  }
+
+  @Test
+  void apacheClient() throws Exception {
+    Handshake.tryWith("ec", ApacheClientTest::call);
+  }
+
+  @Test
+  void jdkClient() throws Exception {
+    tryEachCurve(handshake -> JdkClientTest.call(handshake, handshake.keyManagers()));
+  }
+
+  @Test
+  void nettyWithBoringSsl() throws Exception {
+    NettyTest.serveAndCallWithKey("ec");
+  }
+
+  @Test
+  void nettyWithJdk() throws Exception {
+    Handshake.tryWith("ec", NettyTest::serveWithJdk);
+    Handshake.tryWith("ec", NettyTest::callWithJdk);
+  }
+
+  @Test
+  void grpcWithJdk() throws Exception {
+    Handshake.tryWith("ec", GrpcTest::serveWithJdk);
+    Handshake.tryWith("ec", GrpcTest::callWithJdk);
+  }
+
+  /** TLS 1.3 has another hash for each curve, and so asks for another Signature. */
+  private static void tryEachCurve(Handshake.Use use) throws Exception {
+    for (String label : List.of("ec", "ec384", "ec521")) {
+      Handshake.tryWith(label, use);
+    }
+  }
+}

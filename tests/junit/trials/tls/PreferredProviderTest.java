@@ -1,0 +1,36 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.hsmbridge.testing.TestHsm;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.Signature;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The same code in a JVM with preferred.security. The peer has an EC key in software. */
+class PreferredProviderTest extends EcKeyTest {
+
+  @Test
+  void leavesSoftwareKeysToTheJdk() throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
+    Signature signer = Signature.getInstance("SHA384withECDSA");
+    signer.initSign(pair.getPrivate());
+
+    assertEquals("SunEC", signer.getProvider().getName());
+  }
+
+  @Test
+  void leavesCertificatesToTheJdk() throws Exception {
+    Signature verifier = Signature.getInstance("SHA256withECDSA");
+    verifier.initVerify(Application.certificate("ec"));
+
+    assertEquals("SunEC", verifier.getProvider().getName());
+  }
+
+  @Test
+  void signsOnceForEachHandshake() throws Exception {
+    Handshake.tryWith("ec", TomcatTest::serve);
+
+    assertEquals(Map.of("sign", 2L), TestHsm.current().operations("ec"));
+  }
+}
