@@ -12,7 +12,7 @@ from bridge.production.earlier_releases import upgraded
 from bridge.production.home_declarations import declared_in
 from bridge.production.twin_cluster import with_twin
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import SERVICE, clusters_in
+from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in
 from bridge.store.home.accepted_findings import declaring_folders
 from bridge.store.home.retired_uses import retired_folders
 from bridge.store.home.stored_counts import add_uses, can_record, read_uses, take_uses, uses_by_suffix
@@ -25,6 +25,11 @@ _PAUSE_SECONDS = 0.002
 def folders_of(home: Path) -> list[Path]:
     """Return the folders with a home's counts: its own, its clusters', also deleted ones', and that of AWS's API."""
     return [home, *clusters_in(home).values(), *retired_folders(home), home / SERVICE]
+
+
+def folders_of_cluster(home: Path) -> list[Path]:
+    """Return those of one cluster. That of ``hsmbridge init`` has the other clusters and AWS's API in its folder."""
+    return folders_of(home) if home.parent.name == CLUSTERS else [home]
 
 
 def collect(home: Path, run: str = "", *, take: bool = False, only: Sequence[Path] = ()) -> Counter[Observation]:

@@ -15,10 +15,15 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from bridge.store.home.accepted_findings import set_accepted
+from bridge.production.declarations import Reasons
+from bridge.production.judge import FailOn
+from bridge.production.report_file import observations_from_json
+from bridge.properties.settings import NO_PROPERTIES
 from bridge.system import real_time
 from bridge.system.proxies import no_proxy_variables
+from bridge.testing.checks import Trial, report_at_close
 from bridge.testing.patches import unpatched_call
+from bridge.testing.policy import Policy
 
 _SIGKILL = 9  # the module signal lacks it on Windows
 _KILLED = " Its process was killed, as the system does when memory runs out: give the tests more, or use fewer workers."
@@ -49,6 +54,8 @@ class ActiveCluster:
 class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     """An empty AWS in its own process, which ends with the ``with`` block or with this process.
 
+    The end of the block raises its findings. The arguments are those of :class:`TemporaryHsm`.
+
     Attributes:
         url: the address of all services.
         access_key, secret_key: of an administrator. An account number also works as that account's access key.
@@ -57,12 +64,15 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         twin_summary: the lines that say what was understood of the last twin's files.
     """
 
-    def __init__(self) -> None:
+    def __init__(
+        self, *, fail_on: str | None = None, accept: Reasons | None = None, expect: Reasons | None = None
+    ) -> None:
+        self._policy = Policy.of(NO_PROPERTIES).overridden(fail_on, accept, expect)
         self.shape: dict[str, Any] = {}
         self.uses: list[Any] = []
         self.twin_summary = ""
-        self._accepted: list[str] = []
         self._owner = os.getpid()
+        self._is_closed = False
 
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         # The report's file is written by this process.
@@ -73,6 +83,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
 
         self.region = ""
         self._read_address()
+        self.let_pass(self._policy.declarations.accepted)
 
     def _read_address(self) -> None:
         """Ask for the address and the variables. A twin's KMS keys decide the region."""
@@ -97,7 +108,9 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
             values = given if isinstance(given, list | tuple) else [given]
             for value in values:
                 request += f" --{option}={shlex.quote(str(value))}"
+        return self._exchange(request)
 
+    def _exchange(self, request: str) -> Any:
         assert self._process.stdout  # noqa: S101 - for mypy
         with suppress(BrokenPipeError):
             print(request, file=self._process.stdin, flush=True)
@@ -123,14 +136,10 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         response = self._send("reset")
         self.uses += json.loads(response.get("uses", "[]"))
         self._read_address()
-        self.let_pass(self._accepted)
 
     def let_pass(self, rows: Iterable[str]) -> None:
         """Replace the findings that the strict mode does not refuse, also after a reset."""
-        before = self._accepted
-        self._accepted = list(rows)
-        if before or self._accepted:
-            set_accepted(self.home, self._accepted)
+        self._exchange(" ".join(["pass", *rows]))
 
     @property
     def home(self) -> Path:
@@ -170,9 +179,27 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         return real_time.now()
 
     def close(self) -> None:
-        """Stop the process, unless this is a fork of the one that has started it."""
-        if os.getpid() == self._owner:
+        """Stop the process, and then judge what programs have done. Closing twice, or in a fork, does nothing.
+
+        Raises:
+            AssertionError: with the findings that fail a test.
+            RuntimeError: if the process has ended before, so that its findings are lost.
+        """
+        self._close(None)
+
+    def _close(self, thrown: BaseException | None) -> None:
+        if os.getpid() != self._owner or self._is_closed:
+            return
+        self._is_closed = True
+
+        try:
+            if self._policy.fail_on is not FailOn.NEVER:
+                self.uses += json.loads(self._exchange("uses").get("uses", "[]"))
+        finally:
             self._process.communicate()
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+        declared = self._policy.declarations.applied_to(observations_from_json(self.uses))
+        report_at_close(Trial("", self._policy.fail_on, [declared.copy]).new_failure(), thrown)
+
+    def __exit__(self, _kind: object, thrown: BaseException | None, _traceback: object) -> None:
+        self._close(thrown)

@@ -35,6 +35,14 @@ class Failure:
     refusals: Sequence[str]
     places: Sequence[str]
 
+    def advice(self, declaration: Callable[[str, Sequence[str]], str]) -> list[str]:
+        """Say how to make the test pass. ``declaration`` spells ``accept`` or ``expect`` for some names."""
+        lines = []
+        if self.refusals:
+            lines.append(f"If you expect this error, add: {declaration('expect', self.refusals)}")
+        lines.append(f"If it does no harm, accept it: {declaration('accept', self.names)}")
+        return lines
+
     def as_answer(self) -> dict[str, str]:
         """Return the failure for a test in another language, with a line for each item of a list."""
         return {
@@ -88,6 +96,25 @@ class Trial:
 
     def _observations(self) -> Counter[Observation]:
         return sum((source() for source in self.sources), Counter[Observation]())
+
+
+def report_at_close(failure: Failure | None, thrown: BaseException | None) -> None:
+    """Raise the findings of something that a Python program has closed, or add them to the error that ends its block.
+
+    Raises:
+        AssertionError: with the findings, unless there is such an error.
+    """
+    if failure is None:
+        return
+
+    text = "\n".join([failure.text, "", *failure.advice(_as_argument)])
+    if not isinstance(thrown, Exception):
+        raise AssertionError(text)
+    thrown.add_note(text)
+
+
+def _as_argument(verb: str, names: Sequence[str]) -> str:
+    return f"{verb}={dict.fromkeys(names, 'REASON')}"
 
 
 def parse_fail_on(text: str) -> FailOn:

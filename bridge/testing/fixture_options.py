@@ -10,12 +10,15 @@ class Shape(TypedDict, total=False):
 
     hsm_type: Annotated[str, "hsm2m.medium or hsm1.medium"]
     mode: Annotated[str, "fips or non-fips"]
-    hsms: Annotated[int | str, "how many HSMs a cluster has"]
+    hsms: Annotated[int | str, "how many HSMs a cluster has; by default 2"]
     twin: Annotated[
         str | Path | Sequence[str | Path], "a file or folder that describes a real cluster; may be repeated"
     ]
-    as_aws: Annotated[bool | str, "true: refuse what AWS refuses; limits: apply its limits too"]
+    as_aws: Annotated[bool | str, "false: leave the strict mode; limits: apply AWS's limits too"]
     properties: Annotated[str | Path, "a file hsmbridge.properties, which the other options override"]
 
 
 HELP = {name: hint.__metadata__[0] for name, hint in Shape.__annotations__.items()}
+
+POLICY = ("fail_on", "accept", "expect")
+"""The further options, which say what fails a test."""

@@ -17,15 +17,19 @@ from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
 from bridge.engine.findings.observations import Observation
 from bridge.engine.model.users import FIRST_ADMIN
+from bridge.production.declarations import Reasons
 from bridge.production.report_file import JsonObservations, observations_as_json
 from bridge.properties.reading import read_properties
+from bridge.store.home.accepted_findings import set_accepted
 from bridge.system.files import make_private_folder
+from bridge.testing.checks import Trial, report_at_close, require_passable
 from bridge.testing.client_files import ClientFiles
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
 from bridge.testing.key_operations import KeyOperations
+from bridge.testing.policy import Policy
 from bridge.testing.run_report import build_report, observations_in
-from bridge.testing.templates import fill_home
+from bridge.testing.templates import fill_home, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.typing_override import override
 
@@ -34,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
-    """A new HSM in the temporary folder ``home``; it is removed at the end of the ``with`` block.
+    """A new HSM in the temporary folder ``home``; the end of the ``with`` block removes it, and raises its findings.
 
     ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of ``admin_user``.
     ``checkpoints`` go back to other states than the first. ``twin_summary`` has the lines that say what was understood
@@ -51,6 +55,9 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         default_password: str = "",
         admin_password: str = "",
         skipped_handles: int = 0,
+        fail_on: str | None = None,
+        accept: Reasons | None = None,
+        expect: Reasons | None = None,
         **shape: Unpack[Shape],
     ) -> None:
         """Create the HSM inside ``folder``, by default in the system's temporary folder.
@@ -60,16 +67,23 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
             default_password: of the crypto users that have no other; by default a random one.
             admin_password: by default a random one.
             skipped_handles: how many handles no new key gets.
+            fail_on, accept, expect: override the lines of the properties, for :meth:`close`.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value; and as :func:`fill_home`.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value; as :func:`fill_home`, and as
+                :func:`require_passable`.
         """
         self.properties = read_properties(shape.get("properties"))
+        self.policy = Policy.of(self.properties).overridden(fail_on, accept, expect)
+        self.strictness = strictness_of_shape(shape)
+        require_passable(self.policy.declarations.accepted, self.strictness)
+
         users = {**self.properties.logins, **(users or {})}
         password = default_password or secrets.token_hex(12)
         self.password = next(iter(users.values()), password)
         self.admin_password = admin_password or secrets.token_hex(12)
         self._open = ExitStack()
+        self._is_closed = False
 
         try:
             # The home has no neighbours, which would open its database when they look for clones.
@@ -82,6 +96,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
             self.twin_summary = filled.twin_summary
             self.checkpoints = self._open.enter_context(closing(filled.checkpoints))
             self._operations = KeyOperations(self.home)
+            set_accepted(self.home, self.policy.declarations.accepted)
         except BaseException:
             self._open.close()
             raise
@@ -175,12 +190,28 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         """
         return build_report(observations_in(self.home), rate)
 
-    def close(self) -> None:
-        """Remove the HSM and stop its daemon, if a program started one. Closing twice is harmless."""
+    def remove(self) -> None:
+        """Remove the HSM and stop its daemon, if a program started one. The caller has judged it."""
         self._open.close()
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def close(self) -> None:
+        """Remove the HSM, and then judge what programs have done with it. Closing twice is harmless.
+
+        Raises:
+            AssertionError: with the findings that fail a test.
+        """
+        self._close(None)
+
+    def _close(self, thrown: BaseException | None) -> None:
+        with self._open:
+            observations = Counter[Observation]() if self._is_closed else observations_in(self.home)
+            self._is_closed = True
+
+        declared = self.policy.declarations.applied_to(observations)
+        report_at_close(Trial("", self.policy.fail_on, [declared.copy]).new_failure(), thrown)
+
+    def __exit__(self, _kind: object, thrown: BaseException | None, _traceback: object) -> None:
+        self._close(thrown)
 
 
 class JudgedHsm(TemporaryHsm):
@@ -201,4 +232,4 @@ class JudgedHsm(TemporaryHsm):
         try:
             self._at_close = self.observations()
         finally:
-            super().close()
+            self.remove()

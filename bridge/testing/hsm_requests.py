@@ -72,9 +72,9 @@ class HsmRequests:
             case ["check", fail_on, test]:
                 return self._check(parse_fail_on(fail_on), test)
             case ["accept", *reasons]:
-                self._backlog.declare(self._backlog.declarations._replace(accepted=parse_reasons(reasons)))
+                self.declare(self.declarations._replace(accepted=parse_reasons(reasons)))
             case ["expect", *reasons]:
-                self._backlog.declare(self._backlog.declarations._replace(expected=parse_reasons(reasons)))
+                self.declare(self.declarations._replace(expected=parse_reasons(reasons)))
             case ["test", name]:
                 self._backlog.test = name
             case ["operations", label]:
@@ -90,6 +90,15 @@ class HsmRequests:
             case options:
                 self._inject(options)
         return {}
+
+    def declare(self, declarations: Declarations) -> None:
+        """Replace the accepted and the expected findings; see :meth:`Backlog.declare`."""
+        self._backlog.declare(declarations)
+
+    @property
+    def test(self) -> str:
+        """The place of findings that have none, and that no check takes."""
+        return self._backlog.test
 
     def observations(self) -> Counter[Observation]:
         """Return all so far, for the report of the run."""

@@ -86,7 +86,11 @@ class Machine(Locking):
             if self._has_library and self.spare is None:
                 # A wider fixture that has kept a session logs out after the last test.
                 with self._in_project(), suppress(HsmError, OSError):
-                    self.replace_spare(users={hsm.user: hsm.password, **hsm.properties.logins})
+                    self.replace_spare(
+                        users={hsm.user: hsm.password, **hsm.properties.logins},
+                        accept=hsm.policy.declarations.accepted,
+                        as_aws=hsm.strictness,
+                    )
             self._tell_process()
 
     def _tell_process(self) -> None:
@@ -100,10 +104,11 @@ class Machine(Locking):
         new = TemporaryHsm(
             self._folder, default_password=self.password, skipped_handles=next(_SKIPPED_HANDLES), **options
         )
-        self.spare = self._made.enter_context(new)
+        self._made.callback(new.remove)
+        self.spare = new
         self._tell_process()
         if old is not None:
-            old.close()
+            old.remove()
         return self.spare
 
     @unpatched_call

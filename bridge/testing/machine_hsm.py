@@ -14,6 +14,7 @@ from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome
 from bridge.testing.hsm import JudgedHsm
 from bridge.testing.machine import Machine
 from bridge.testing.patches import require_real_files, unpatched_call
+from bridge.testing.policy import Policy
 from bridge.typing_override import override
 
 if TYPE_CHECKING:
@@ -36,10 +37,10 @@ class _UnpatchedSession(ForwardingSession):
 class MachineHsm(JudgedHsm):
     """An HSM that has the address and the files of a :class:`Machine`, and that a test's patches do not reach."""
 
-    def __init__(self, machine: Machine, **options: Any) -> None:
+    def __init__(self, machine: Machine, policy: Policy, **options: Any) -> None:
         """Create it with the options of :class:`TemporaryHsm`. Use it within :meth:`Machine.connected_to`."""
         __tracebackhide__ = True  # --showlocals would print passwords
-        super().__init__(default_password=machine.password, **options)
+        super().__init__(default_password=machine.password, accept=policy.declarations.accepted, **options)
         self._machine = machine
 
     @override
@@ -84,7 +85,7 @@ class MachineHsm(JudgedHsm):
     @override
     def __exit__(self, *_: object) -> None:
         # Its test has been judged by now, so the observations need not be read once more.
-        self._open.close()
+        self.remove()
 
     reset = unpatched_call(JudgedHsm.reset)
     operations = unpatched_call(JudgedHsm.operations)

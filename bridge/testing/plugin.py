@@ -9,13 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.testing.fixture_options import HELP
+from bridge.testing.fixture_options import HELP, POLICY
 from bridge.testing.patches import unpatched_fixture
 from bridge.testing.pytest_settings import (
     INI_TYPES,
     OPTIONS,
     OTHER_HSM,
-    POLICY,
     class_path,
     configured,
     machine_variables,
@@ -69,10 +68,10 @@ def pytest_configure(config: pytest.Config) -> None:
     settings = {name: configured(config, name) for name in OPTIONS}
     if any(settings[name] for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
-        from bridge.testing.pytest_findings import Policy
+        from bridge.testing.pytest_findings import configured_policy
 
         try:
-            Policy(config, properties_file(config))
+            configured_policy(config, properties_file(config))
         except HsmError as error:
             raise pytest.UsageError(f"hsmbridge: {error.message}") from None
 
@@ -113,7 +112,6 @@ def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
 @unpatched_fixture
 def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     """The marker asks for this name, because a project may call its own fixture ``cloudhsm``, such as a client."""
-    from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.jvm_loan import JvmLoan
     from bridge.testing.machine_hsm import MachineHsm
     from bridge.testing.pytest_findings import policy_of
@@ -124,11 +122,14 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 
     __tracebackhide__ = True  # --showlocals would print passwords
     shape = shape_of(request.config, request.node)
+    policy = policy_of(request.config, request.node)
     production = production_of(shape)
     machine = machine_of(request.config)
     skipped_handles = machine.handles_to_skip(has_file=bool(production))
     with without_traceback(), reading_files(request.config, request.node):
-        hsm = MachineHsm(machine, skipped_handles=skipped_handles, **environment_logins(request, shape), **shape)
+        hsm = MachineHsm(
+            machine, policy, skipped_handles=skipped_handles, **environment_logins(request, shape), **shape
+        )
 
     with hsm, machine.connected_to(hsm), pytest.MonkeyPatch.context() as environment:
         request.config.stash[REPORTER].add_twin(hsm.twin_summary)
@@ -143,9 +144,6 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         request.node.stash[VARIABLES] = variables
         for name, value in variables.items():
             environment.setenv(name, value)
-
-        policy = policy_of(request.config, request.node)
-        set_accepted(hsm.home, policy.declarations.accepted)
 
         is_marked = request.node.get_closest_marker("cloudhsm") is not None
         loan = JvmLoan(
@@ -163,11 +161,15 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 def _aws_process(pytestconfig: pytest.Config) -> Iterator[AwsEndpoint]:
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.pytest_project import in_project
+    from bridge.testing.pytest_report import REPORTER
+    from bridge.testing.run_report import observations_in
 
     with in_project(pytestconfig):
-        endpoint = AwsEndpoint()
+        endpoint = AwsEndpoint(fail_on="never")  # each test is judged by its own policy
     with endpoint:
         yield endpoint
+        # A fixture of a wider scope may have kept a client.
+        pytestconfig.stash[REPORTER].add_after_tests(observations_in(endpoint.home))
 
 
 @pytest.fixture

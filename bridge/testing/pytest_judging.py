@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from bridge.engine.findings.observations import Observation
     from bridge.properties.settings import Properties
     from bridge.testing.checks import Source, Trial
-    from bridge.testing.pytest_findings import Policy
+    from bridge.testing.policy import Policy
 
 PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
 _TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
@@ -129,16 +129,22 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         # unittest puts its own error in the place of the one that was raised for the findings.
         findings = item.stash.get(_RAISED, "") or _new_findings(item)
         is_only_error = call.excinfo is not None and getattr(call.excinfo.value, "msg", None) == findings
-        if is_only_error and hasattr(report, "wasxfail"):
-            # xfail expects an error of the test itself.
-            report.outcome = "failed"
-            del report.wasxfail
+        if findings and report.skipped:
+            _fail_despite_skip(report)
         if report.failed and not is_only_error:
             _explain_failure(item, report, call, findings)
 
     item.stash[_RAISED] = ""
     if call.when == "teardown":
         del item.stash[_TRIAL]  # another plugin may run the test again
+
+
+def _fail_despite_skip(report: pytest.TestReport) -> None:
+    """Neither a skip nor xfail accepts a finding. The refusal may be the very reason why the test has given up."""
+    report.outcome = "failed"
+    vars(report).pop("wasxfail", None)
+    if isinstance(report.longrepr, tuple):  # a skip's file, line and reason
+        report.longrepr = report.longrepr[-1]
 
 
 def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> bool:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
     from bridge.engine.findings.observations import Observation
     from bridge.testing.machine import Machine
-    from bridge.testing.pytest_findings import Policy
+    from bridge.testing.policy import Policy
 
 _COLLECT_NOTHING = ("help", "version", "markers", "cacheshow")
 
@@ -139,7 +139,7 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
     """Prepare the spare HSM and its files, and return the variables to set; none if no line asks for the library."""
     from bridge.client.machine_files import variables_of
     from bridge.engine.errors import HsmError
-    from bridge.engine.findings.strict_mode import strictness_from_env
+    from bridge.engine.findings.strict_mode import stated_strictness
     from bridge.properties.reading import read_properties
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.pytest_findings import policy_of
@@ -154,7 +154,7 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
 
         machine = machine_of(config)
         spare = machine.spare
-        recipe = (shape, properties, strictness_from_env())
+        recipe = (shape, properties, stated_strictness())
         last = config.stash.get(_SPARE, None)
         if spare is None or last is None or last.recipe != recipe:
             spare = machine.replace_spare(**shape)

@@ -50,6 +50,7 @@ class _Results:
     twins: list[str] = field(default_factory=list)  # what was understood of each twin's files
     code: list[str] = field(default_factory=list)  # the project's files that other processes have imported
     crashed: list[str] = field(default_factory=list)  # the processes that may have lost findings
+    failures: list[str] = field(default_factory=list)  # the findings outside the tests that fail the run
 
     def clear(self) -> None:
         """Forget all."""
@@ -97,6 +98,7 @@ class Reporter:
         self._process = os.getpid()
         self._results = _Results()
         self._items: Sequence[pytest.Item] = ()
+        self._last: pytest.Item | None = None
         self._part: RunReport | None = None
         on_fork(after_in_child=self._results.clear)  # the parent has them already
 
@@ -156,15 +158,34 @@ class Reporter:
         """Add what modules have done as they were imported."""
         self._items = session.items
         if session.items and not given(self._config, "collectonly"):
-            self._add_spare(session.items[0])
+            self._add_outside_tests(session.items[0], "the collection of the tests", take_from_spare(self._config))
 
-    def _add_spare(self, item: pytest.Item) -> None:
-        if observations := take_from_spare(self._config):
-            self.add_observations(item, observations)
+    def add_after_tests(self, observations: Counter[Observation] | None) -> None:
+        """Add what has happened since the last test has ended."""
+        if self._last is not None:
+            self._add_outside_tests(self._last, "the end of the run", observations)
+
+    def _add_outside_tests(self, nearest: pytest.Item, place: str, observations: Counter[Observation] | None) -> None:
+        """Judge what no test has answered for. In the report's file, it lasts until the nearest test runs again."""
+        if not observations:
+            return
+
+        from bridge.testing.pytest_findings import judge_outside_tests
+        from bridge.testing.run_report import of_test
+
+        declared, findings = unpatched_call(judge_outside_tests)(self._config, place, observations)
+        self.add_observations(nearest, of_test(place, declared))
+        if findings:
+            self._results.failures.append(findings)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        """Note the test that has begun last."""
+        self._last = item
 
     def end_test(self, item: pytest.Item, report: pytest.TestReport) -> None:
         """Add what has happened outside the test's own HSM. A fork sends all with the report of the teardown."""
-        self._add_spare(item)
+        self._add_outside_tests(item, item.nodeid, take_from_spare(self._config))
         if self._is_fork():
             close_machine(self._config)  # a fork ends without pytest's own clean-up
             self._add_own_files()
@@ -204,7 +225,8 @@ class Reporter:
     # After pytest's own, which tears down the fixtures of a test that has ended the run.
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
-        """Write and print the report if a test used a fixture."""
+        """Write and print the report if a test used a fixture. Fail the run for the findings outside the tests."""
+        self.add_after_tests(take_from_spare(self._config))
         self._add_own_files()
         if self._is_worker():
             vars(self._config)["workeroutput"][_SENT] = self._results.take()
@@ -220,6 +242,13 @@ class Reporter:
             terminal.write("\n")
             terminal.section("hsmbridge")
             terminal.write(text)
+
+        if self._results.failures and exitstatus == pytest.ExitCode.OK:
+            session.exitstatus = pytest.ExitCode.TESTS_FAILED
+        if self._results.failures and terminal:
+            terminal.section("hsmbridge fails this run for findings outside the tests", red=True)
+            # Each worker of pytest-xdist imports all modules.
+            terminal.line("\n\n".join(dict.fromkeys(self._results.failures)))
 
     def _publish(self, *, has_run_all: bool) -> str:
         """Write the report's file, and return the text for the terminal."""

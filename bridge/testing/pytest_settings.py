@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from bridge.system.working_directory import in_folder, working_directory
-from bridge.testing.fixture_options import HELP
+from bridge.testing.fixture_options import HELP, POLICY
 
 if TYPE_CHECKING:
     from bridge.testing.hsm import TemporaryHsm
@@ -21,7 +21,7 @@ OPTIONS = {
     "classpath": "a folder, a jar or FOLDER/* with your classes, for cloudhsm_provider; may be repeated",
     "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
     "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
-    "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default without a file",
+    "fail_on": "may-fail, the default: each finding fails its test; fails: only what AWS refuses; never: none",
     "accept": (
         "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated. "
         "xfail accepts no finding"
@@ -29,7 +29,6 @@ OPTIONS = {
     "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
 }
 INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
-POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not shape the HSM
 
 # These would direct a test to the developer's own HSM.
 OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
@@ -146,8 +145,6 @@ def shape_of(config: pytest.Config, item: pytest.Item | None) -> Any:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
         shape |= marker.kwargs
 
-    if shape["properties"] and shape["as_aws"] in (None, ""):
-        shape["as_aws"] = True  # as under JUnit
     shape = {name: value for name, value in shape.items() if name not in POLICY and value not in (None, "", [])}
 
     if "properties" in shape:

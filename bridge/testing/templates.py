@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.findings.strict_mode import Strictness, strictness_from_env, strictness_of
+from bridge.engine.findings.strict_mode import Strictness, new_cluster_strictness, stated_strictness
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import PasswordHash, hash_password
 from bridge.engine.model.users import Actor, User, new_user
@@ -52,8 +52,18 @@ class FilledHome(NamedTuple):
 _templates: dict[Hashable, _Template] = {}
 
 
+def strictness_of_shape(shape: Shape) -> Strictness:
+    """Return the strictness of a new cluster of a shape.
+
+    Raises:
+        HsmError: as :func:`new_cluster_strictness`.
+    """
+    option = shape.get("as_aws")
+    return new_cluster_strictness(None if option is None else str(option))
+
+
 def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
-    """Validate a shape. A strict cluster defaults to the HSMs that AWS's client needs.
+    """Validate a shape. Unless it says otherwise, the cluster has the HSMs that AWS's client needs.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value.
@@ -62,7 +72,7 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
         name = unknown.pop()
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Unknown option {name!r}: use {', '.join(HELP)}.")
 
-    strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(strictness_from_env())
+    strictness = strictness_of_shape(shape)
     hsms = str(shape.get("hsms", "")).strip()
     if hsms and not hsms.isdecimal():
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs must be a whole number, not {hsms!r}.")
@@ -72,7 +82,7 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     plan = plan_of(
         _twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=number, properties=properties
     )
-    if not plan.hsms and strictness is not Strictness.OFF:
+    if not plan.hsms:
         plan = replace(plan, hsms=MIN_KEY_COPIES)
     return plan, strictness
 
@@ -167,7 +177,7 @@ def _key_of(shape: Shape) -> Hashable:
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
     except (OSError, ValueError):
         return None
-    return options, properties, strictness_from_env(), contents
+    return options, properties, stated_strictness(), contents
 
 
 def _files_in(paths: list[Path]) -> list[Path]:

@@ -6,7 +6,7 @@ import json
 import os
 import secrets
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
@@ -30,14 +30,15 @@ from bridge.production.report_file import observations_as_json
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import prepare_process
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, clusters_in, set_strictness
+from bridge.store.home.accepted_findings import set_accepted
 from bridge.system import real_time
 from bridge.system.files import remove_folder
 from bridge.system.process_privacy import forget_secrets
-from bridge.testing.fixture_options import Shape
-from bridge.testing.hsm_requests import Answer
+from bridge.testing.hsm_requests import Answer, Parser
 from bridge.testing.line_protocol import LineProtocol
+from bridge.testing.policy import Policy, split_options
 from bridge.testing.run_report import RunReport, observations_in
-from bridge.testing.templates import parse_shape
+from bridge.testing.templates import parse_shape, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons, translate_full_disk
 from bridge.text import setting, words
 from bridge.twin.creation import require_room_for_users
@@ -49,7 +50,7 @@ _LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
 _REGION_VARIABLES = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
-def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
+def serve(requests: Iterator[str], responses: TextIO, parse_options: Parser) -> None:
     """Handle the requests that the help of ``hsmbridge temporary`` describes."""
     forget_secrets(but=PASSWORD_VARIABLES)
     # Use this region regardless of the developer's own configuration.
@@ -84,16 +85,19 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[l
 class _Server:
     """Serves one home after another. The next home is prepared in the background."""
 
-    def __init__(self, folder: Path, address: Address, parse_options: Callable[[list[str]], Shape]) -> None:
+    def __init__(self, folder: Path, address: Address, parse_options: Parser) -> None:
         self._folder = folder
         self._address = address
         self._parse_options = parse_options
-        _, self._strictness = parse_shape(parse_options([]))
+        shape, self._policy = split_options(parse_options([]))
+        self._strictness = strictness_of_shape(shape)
+        self._passing: Sequence[str] = ()  # what the running test accepts
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
         self._number = 0
         self._home, self.current = self._create_home()
         self._next = self._worker.submit(self._create_home)
+        self._let_pass()
 
     def _create_home(self) -> tuple[Path, Interfaces]:
         self._number += 1
@@ -115,8 +119,12 @@ class _Server:
 
     def handle(self, line: str) -> Answer:
         request, *options = words(line) or [""]
-        shape = self._parse_options(options)
+        if request == "pass":
+            self._passing = options
+            self._let_pass()
+            return {}
 
+        given = self._parse_options(options)
         if request == "url":
             url = f"http://{self._address}"
             region = dict.fromkeys(_REGION_VARIABLES, self._clusters.home_place.region)
@@ -131,30 +139,36 @@ class _Server:
         if request not in ("reset", "cluster"):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
 
+        shape, policy = split_options(given)
         plan, strictness = parse_shape(shape)
         require_fitting_files(plan.kms_keys)
         if request == "reset":
-            answer = self._reset(plan, strictness)
+            answer = self._reset(plan, strictness, policy)
         else:
-            answer = self._create_cluster(plan, strictness)
+            answer = self._create_cluster(plan, strictness if "as_aws" in shape else self._strictness)
 
         if plan.is_twin:
             return {**answer, "twin_summary": summary_text(plan, _user_of(plan))}
         return answer
 
-    def _reset(self, plan: Plan, strictness: Strictness) -> Answer:
+    def _reset(self, plan: Plan, strictness: Strictness, policy: Policy) -> Answer:
         answer = self._take_observations()
 
         if strictness is not self._strictness:
             # Skip the prepared home, which has the old strictness.
             self._switch_home(strictness)
         self._switch_home(strictness)
+        self._policy = policy
+        self._let_pass()
 
         add_twin_keys(self._clusters, real_time.time(), plan.kms_keys)
-        return answer
+        return {**answer, "fail_on": policy.fail_on}
+
+    def _let_pass(self) -> None:
+        set_accepted(self._home, [*self._policy.declarations.accepted, *self._passing])
 
     def _take_observations(self) -> Answer:
-        observations = observations_in(self._home, take=True)
+        observations = self._policy.declarations.applied_to(observations_in(self._home, take=True))
         return {"uses": json.dumps(observations_as_json(observations))} if observations else {}
 
     def _switch_home(self, strictness: Strictness) -> None:
@@ -183,7 +197,7 @@ class _Server:
         identifier = begin_cluster(clusters, now, plan)
         finish_cluster(clusters, now, identifier, users, plan)
         home = clusters.homes.folder(identifier)
-        set_strictness(home, strictness.or_stricter(self._strictness))
+        set_strictness(home, strictness)
 
         return {
             "cluster": identifier,

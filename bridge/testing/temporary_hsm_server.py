@@ -14,6 +14,7 @@ from bridge.client.machine_files import property_of
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
+from bridge.production.declarations import Declarations
 from bridge.production.judge import WITH_KEYS, FailOn
 from bridge.production.report_file import observations_from_json
 from bridge.properties.reading import read_properties
@@ -30,6 +31,7 @@ from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.network_access import Endpoint, open_endpoint, serve_in_threads
 from bridge.testing.other_sources import OtherSources
+from bridge.testing.policy import Policy
 from bridge.testing.run_report import RunReport
 from bridge.text import setting, words
 from bridge.twin.key_files import PASSWORD_VARIABLES
@@ -53,9 +55,10 @@ def serve_hsms(requests: Iterator[str], responses: TextIO, parse_faults: Parser,
 class _ServedHsm:
     """An HSM of the client. Closing ``parts`` ends its daemon, and removes it."""
 
-    def __init__(self, control: HsmRequests, properties: Properties, parts: ExitStack) -> None:
+    def __init__(self, control: HsmRequests, hsm: TemporaryHsm, parts: ExitStack) -> None:
         self.control = control
-        self.properties = properties
+        self.properties = hsm.properties
+        self.fail_on = hsm.policy.fail_on
         self.parts = parts
         self.client = parts.enter_context(closing(ClientFiles(control.home, self.endpoint)))
 
@@ -130,6 +133,8 @@ class _Server:
             case ["watch"]:
                 self._others.watch(hsm.control)
                 return {}
+            case ["close"]:
+                return self._close(hsm)
             case ["endpoint"]:
                 endpoint = hsm.endpoint()
                 return {"host": endpoint.host, "port": endpoint.port, "ca": str(endpoint.ca_file)}
@@ -146,7 +151,27 @@ class _Server:
             case [fail_on, test, own, *others]:
                 allowed = [self._hsm(name).control for name in others]
                 return self._judge(test, parse_fail_on(fail_on), self._hsm(own).control, allowed)
+            case [fail_on, test]:
+                of_aws = self._others.take_of_aws(test, Declarations())
+                return self._verdict(test, parse_fail_on(fail_on), [of_aws])
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "Write `check LEVEL TEST NAME`, with the name of the test's HSM.")
+
+    def _close(self, hsm: _ServedHsm) -> Answer:
+        """Remove an HSM, and judge what no check has. The other HSMs have their own tests."""
+        own = hsm.control
+        try:
+            unjudged = [own.waiting(), self._others.take_of_aws(own.test, own.declarations)]
+        finally:
+            self._remove_hsm(own.home.name)
+        return self._verdict(own.test, hsm.fail_on, unjudged)
+
+    def _verdict(self, test: str, fail_on: FailOn, sources: Sequence[Counter[Observation]]) -> Answer:
+        failure = Trial(test, fail_on, [each.copy for each in sources]).new_failure()
+        if failure is None:
+            return {}
+
+        self._explained.update(failure.names)
+        return failure.as_answer()
 
     def _judge(self, test: str, fail_on: FailOn, own: HsmRequests, allowed: Collection[HsmRequests]) -> Answer:
         """Judge all that has happened since the last check, with the declarations of the test's own HSM.
@@ -156,29 +181,28 @@ class _Server:
         """
         of_hsms = self._others.take_of_hsms(test, own)
         taken = [own.take(test), self._others.take_of_aws(test, own.declarations), *of_hsms.values()]
-        failure = Trial(test, fail_on, [each.copy for each in taken]).new_failure()
 
-        answer: dict[str, object] = {}
+        answer = dict(self._verdict(test, fail_on, taken))
         of_forbidden = (each for hsm in of_hsms.keys() - allowed for each in of_hsms[hsm])
         if fail_on is not FailOn.NEVER and any(each.name in WITH_KEYS for each in of_forbidden):
             answer["strayed"] = True
-        if failure:
-            self._explained.update(failure.names)
-            answer |= failure.as_answer()
         return answer
 
     def _add_hsm(self, options: Any) -> Answer:
         self._require_free_files()
         users = dict(login.partition("=")[::2] for login in options.pop("user", ()))
         with ExitStack() as parts:
-            hsm = parts.enter_context(TemporaryHsm(None, users, **options))
+            hsm = TemporaryHsm(None, users, **options)
+            parts.callback(hsm.remove)
             parts.enter_context(closing(serve_in_threads(hsm.home)))
             control = HsmRequests(
                 hsm.home, hsm.checkpoints, self._parse_faults, self._protocol.call_program, self._clues
             )
-            self._hsms[hsm.home.name] = _ServedHsm(control, hsm.properties, parts.pop_all())
+            control.declare(hsm.policy.declarations)
+            self._hsms[hsm.home.name] = _ServedHsm(control, hsm, parts.pop_all())
 
-        return {"home": str(hsm.home), "user": hsm.user, "password": hsm.password, "admin_password": hsm.admin_password}
+        logins = {"user": hsm.user, "password": hsm.password, "admin_password": hsm.admin_password}
+        return {"home": str(hsm.home), **logins, **hsm.policy.as_answer()}
 
     def _require_free_files(self) -> None:
         """Refuse a further HSM before the requests of the others fail."""
@@ -220,9 +244,7 @@ def _for_java(properties: Properties) -> Answer:
         "hsms": str(properties.hsms or ""),
         "twin": "\n".join(str(each.path) for each in properties.twin),
         "configure_jce": jce_command_line(properties.jce),
-        "fail_on": properties.fail_on,
         **login,
         "wants_files": properties.wants_files,
-        **{f"accept.{name}": reason for name, reason in properties.accepted.items()},
-        **{f"expect.{name}": reason for name, reason in properties.expected.items()},
+        **Policy.of(properties).as_answer(),
     }

@@ -20,7 +20,7 @@ from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.engine.findings.rules.ways import Way
 from bridge.locate.runs import RUN, is_named, named_run
 from bridge.production.code_versions import Code
-from bridge.production.collection import collect, folders_of
+from bridge.production.collection import collect, folders_of, folders_of_cluster
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
 from bridge.production.report_file import MAX_RATE, Part, ReportFile, read_report_file, still_valid, update_report_file
@@ -73,9 +73,9 @@ _EFFECT_IN_TABLE = {
     "--format", "form", type=click.Choice(["text", "json", "markdown"]), help="Form of the report; by default text."
 )
 @click.option("--json", "as_json", is_flag=True, help="The same as --format json. The report is the value of `data`.")
-@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} if the verdict is fails, empty or unfinished.")
+@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} unless the verdict is passes.")
 @click.option(
-    "--fail-on", type=click.Choice(list(_PASSING)), help="Like --check; with may-fail, that verdict fails too."
+    "--fail-on", type=click.Choice(list(_PASSING)), help="Like --check; with fails, the verdict may-fail passes too."
 )
 @click.option("--accept", multiple=True, metavar="NAME=REASON", help="Leave a finding out of the verdict; repeatable.")
 @click.option("--expect", multiple=True, metavar="NAME=REASON", help="The same, only for calls that were refused.")
@@ -100,13 +100,11 @@ def report(
     """Show whether your programs would work in production, and what they need there.
 
     The report lists findings: what a program did that AWS refuses or limits, or that harms production. It covers the
-    home's HSM, its clusters and AWS's API since the last --clear. With --cluster-id, it covers one cluster.
+    home's HSM, its clusters and AWS's API since the last --clear. With --cluster-id, it covers that cluster alone.
 
     Tests with temporary HSMs write their results to the file that $HSMBRIDGE_REPORT names. Pass that FILE to see their
     report; this needs no HSM. The exit code is 1 if the file is missing or damaged, or if --check finds it outdated.
     Without FILE, --home and --cluster-id, --check judges both the home and the file of $HSMBRIDGE_REPORT.
-
-    To make a program fail at the call that AWS would refuse, run it with HSMBRIDGE_AS_AWS=true.
 
     Example:
       hsmbridge report --clear
@@ -122,15 +120,18 @@ def report(
         click.echo("\n".join(_table()))
         return
 
+    if file is not None and named_cluster():
+        raise click.UsageError("A FILE has the results of all clusters: give either the file or --cluster-id.")
     if as_json and form not in (None, "json"):
         raise click.UsageError(f"--json and --format {form} contradict each other: give one of them.")
     as_json = as_json or form == "json"
     only_clears = clear and not check
+    passing = _PASSING[fail_on or "may-fail"]
 
     with refusals_in_json(as_json):
         declarations = Declarations(parse_reasons(accept), parse_reasons(expect))
         if file is None and check and (of_tests := _file_in_variable()):
-            found = _joint_report(of_tests, rate, declarations, clear=clear)
+            found = _joint_report(of_tests, rate, declarations, passing, clear=clear)
         elif file is None:
             observations = _home_observations(clear=clear, check=check)
             found = report_of({} if only_clears else declarations.applied_to(observations), rate)
@@ -144,7 +145,7 @@ def report(
     elif not only_clears:
         click.echo("\n".join(_formatted(found, form, verbose=verbose)))
 
-    if check and found["verdict"] not in _PASSING[fail_on or "fails"]:
+    if check and found["verdict"] not in passing:
         context.exit(WOULD_FAIL)
 
 
@@ -170,7 +171,9 @@ def _file_in_variable() -> Path | None:
     return path_setting(_REPORT)
 
 
-def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, clear: bool) -> Report:
+def _joint_report(
+    file: Path, rate: int | None, declarations: Declarations, passing: Sequence[str], *, clear: bool
+) -> Report:
     """Judge the home and a run's file together, because the user may mean either. ``clear`` clears only the home."""
     home = default_home()
     is_written = os.path.exists(file) and os.path.getsize(file) > 0
@@ -189,7 +192,7 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
 
     of_both = content._replace(rate=rate or content.rate).report(declarations, observations)
     # The tests of the file must not hide that a program has never reached the home.
-    if of_home["verdict"] == "empty" and of_both["verdict"] in _PASSING["fails"]:
+    if of_home["verdict"] == "empty" and of_both["verdict"] in passing:
         _tell(f"This is the report of {printable(home)}. To check only {printable(file)}, pass that file.")
         return of_home
 
@@ -270,11 +273,12 @@ def _home_observations(*, clear: bool, check: bool) -> Counter[Observation]:
 
     run = named_run()
     with translate_errors(home):
-        leaves_out_runs = any(has_other_runs(folder, run) for folder in folders_of(home))
+        folders = folders_of_cluster(home) if named_cluster() else folders_of(home)
+        leaves_out_runs = any(has_other_runs(folder, run) for folder in folders)
 
     if leaves_out_runs and (check or not clear):
         _tell(f"This is the report of {printable(run)}. It leaves out what other named runs have done here.")
-    return collect(home, run, take=clear)
+    return collect(home, run, take=clear, only=folders)
 
 
 def _reported_home() -> Path:

@@ -19,11 +19,16 @@ _shape_options = options(
     file_option("--properties", text="A file hsmbridge.properties, which the other options override."),
     click.option("--hsm-type", metavar="TYPE", help="hsm2m.medium, the default, or hsm1.medium."),
     click.option("--mode", metavar="MODE", help="fips or non-fips."),
-    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 1, or 2 if it is strict."),
+    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 2."),
     file_option("--twin", multiple=True, text="File or folder that describes a real cluster; may be repeated."),
     # Not `strict_options`, which set a variable for the whole process: these apply to one HSM.
-    click.option("--as-aws", is_flag=False, flag_value="true", metavar="[true|limits]", help="Refuse as AWS does."),
+    click.option(
+        "--as-aws", is_flag=False, flag_value="true", metavar="[false|limits]", help="false leaves the strict mode."
+    ),
     click.option("--aws-limits", is_flag=True, default=None, help="The same as --as-aws limits."),
+    click.option("--fail-on", metavar="LEVEL", help="Which findings fail a test: may-fail (default), fails or never."),
+    click.option("--accept", multiple=True, metavar="NAME=REASON", help="A finding that fails no test; repeatable."),
+    click.option("--expect", multiple=True, metavar="NAME=REASON", help="The same, only for calls that were refused."),
 )
 
 
@@ -46,12 +51,15 @@ def temporary(aws: bool, **values: Any) -> None:
     This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. Each line on
     standard input, in UTF-8 and quoted as for a POSIX shell, also on Windows, is answered with a line of JSON. An empty
     line, or one with the options below, makes an HSM with a crypto user, which this process serves; the answer has its
-    "home", "user", "password" and "admin_password". NAME is the last part of its home. Such a line can also give crypto
-    users their passwords, with --user USER=PASSWORD for each. The end of the input acts as `report`, and removes all.
+    "home", "user", "password" and "admin_password", and the level "fail_on". NAME is the last part of its home. Such a
+    line can also give crypto users their passwords, with --user USER=PASSWORD for each. The end of the input acts as
+    `report`, and removes all.
 
     Requests:
       hello           the number of its "protocol", and its "release"
-      NAME            remove the HSM
+      NAME close      remove the HSM, and answer as a last `check` of it
+                      and of the USES, at the level of --fail-on
+      NAME            only remove it, after your own checks
       NAME OPTIONS    inject faults, with the options of `hsmbridge fault`
       NAME drill KIND [SECONDS]
                       while the answer is {"call": true}, call the program,
@@ -81,6 +89,8 @@ def temporary(aws: bool, **values: Any) -> None:
       check may-fail|fails|never TEST NAME [NAME...]
                       check the first HSM, the watched ones and the USES;
                       work on an HSM that is not named gives "strayed"
+      check may-fail|fails|never TEST
+                      check only the USES
       clues TEST      the "text" of what may explain a test's failure
       properties FILE check a file, and tell what a test can override
       used USES       add the "uses" from an answer of --aws
@@ -89,16 +99,19 @@ def temporary(aws: bool, **values: Any) -> None:
     With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, and
     "home" for its folder. "addresses" lists those of its HSMs, and "uses" takes what has happened since the last time.
     "reset" empties it again, and "cluster" makes an active cluster with a crypto user; these two take the options
-    below.
+    below. "pass FINDING..." replaces the findings that the running test lets pass in the strict mode.
 
     Example:
       echo --mode fips | hsmbridge temporary
     """
     with loading_modules():
+        from bridge.testing.policy import split_options
         from bridge.testing.templates import parse_shape
 
-    defaults: Any = _shape(**values)
-    parse_shape(defaults)  # refuses wrong options before the first request
+    # Refuse wrong options before the first request.
+    defaults = _shape(**values)
+    shape, _ = split_options(defaults)
+    parse_shape(shape)
 
     with exit_on_signals():
         if aws:
@@ -123,7 +136,12 @@ def _parse_faults(words: Sequence[str]) -> dict[str, Any]:
 
 
 def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
+    from bridge.production.declarations import parse_reasons
+
     shape = {name: value for name, value in values.items() if value not in (None, ())}
+    for verb in shape.keys() & {"accept", "expect"}:
+        shape[verb] = parse_reasons(shape[verb])
+
     if aws_limits:
         return shape | {"as_aws": "limits"}
     return shape
@@ -146,6 +164,7 @@ def _parse_shape(command: click.Command, defaults: dict[str, Any], words: Sequen
 
     Raises:
         ValueError: for wrong usage.
+        HsmError: as :func:`parse_reasons`.
     """
     try:
         request = command.make_context("request", list(words))

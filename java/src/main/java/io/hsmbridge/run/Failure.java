@@ -33,7 +33,14 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
         "add to the test or its class",
         "@AcceptFinding(name = \"%s\", reason = \"...\")",
         "@ExpectFinding(name = \"%s\", reason = \"...\")",
-        "@CloudHsmTest(configureJce = \"%s\")");
+        "@CloudHsmTest(configureJce = \"%s\")"),
+
+    /** The options of a {@code TemporaryHsm}, or of its {@code aws}. */
+    OPTIONS(
+        "add to the options of TemporaryHsm",
+        "\"--accept\", \"%s=REASON\"",
+        "\"--expect\", \"%s=REASON\"",
+        "\"--properties\", FILE, where that file has the line: configure-jce = %s");
 
     private final String where;
     private final String accept;

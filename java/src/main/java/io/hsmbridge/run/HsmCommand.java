@@ -31,7 +31,7 @@ public final class HsmCommand {
    * The open endpoints of AWS, which add to the report when they are closed. The function sends a
    * request to the endpoint's own process.
    */
-  public static final Map<AutoCloseable, Function<String, Map<String, String>>> ENDPOINTS =
+  static final Map<AutoCloseable, Function<String, Map<String, String>>> ENDPOINTS =
       JvmWide.value("endpoints", ConcurrentHashMap::new);
 
   /** Run when the JVM ends, to wait for other shutdown hooks that still use an HSM. */
@@ -148,7 +148,7 @@ public final class HsmCommand {
    *
    * @throws UncheckedIOException if {@code hsmbridge temporary} does not answer
    */
-  public static void addObservations(Map<String, String> answer) {
+  static void addObservations(Map<String, String> answer) {
     try {
       if (answer.containsKey("uses")) {
         send(LIVING.getAsInt(), "used " + answer.get("uses"));
@@ -158,9 +158,20 @@ public final class HsmCommand {
     }
   }
 
+  /** Judges the observations of endpoints that no check has. */
+  static Optional<Failure> checkEndpoints(String test, String failOn) throws IOException {
+    String request = "check %s ''%s".formatted(failOn, Channel.quote(test));
+    return Failure.in(send(LIVING.getAsInt(), request));
+  }
+
+  /** Returns whether an endpoint's observations or an HSM have reached the process. */
+  static boolean hasAnswered() {
+    return HAS_ANSWERED.get();
+  }
+
   /** Returns whether a test has used an HSM or an endpoint so far. */
   static boolean isInUse() {
-    return HAS_ANSWERED.get() || !ENDPOINTS.isEmpty();
+    return hasAnswered() || !ENDPOINTS.isEmpty();
   }
 
   private static void printReport() {

@@ -13,7 +13,7 @@ final class HsmCreation {
 
   private HsmCreation() {}
 
-  /** Creates an HSM that nobody judges, with options of {@code hsmbridge temporary}. */
+  /** Creates an HSM that its test closes, with options of {@code hsmbridge temporary}. */
   static Map<String, String> temporary(String... options) throws IOException {
     return create(List.of(options), Switches.NONE);
   }
@@ -45,8 +45,6 @@ final class HsmCreation {
     HsmControl control = LocalHsm.controlOf(answer);
     try {
       control.watch();
-      control.accept(file.accepted());
-      control.expect(file.expected());
       if (file.wantsFiles()) {
         answer.putAll(control.files(isOfRun));
       }

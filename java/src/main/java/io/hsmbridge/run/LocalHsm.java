@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.security.Provider;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
@@ -19,7 +20,7 @@ public final class LocalHsm {
 
   /** Who has asked for an HSM. */
   public enum Kind {
-    /** A test has created it, and nobody judges it. */
+    /** A test has created it, and is judged when it closes it. */
     TEMPORARY,
     /** An annotation describes it. */
     ANNOTATED,
@@ -35,7 +36,7 @@ public final class LocalHsm {
   private final AtomicBoolean isOpen = new AtomicBoolean(true);
   private final AtomicBoolean isEndKnown = new AtomicBoolean();
 
-  private Map<String, String> accepted;
+  private volatile Map<String, String> accepted;
   private Map<String, String> expected;
   private volatile Provider provider;
   private Object facade;
@@ -55,8 +56,8 @@ public final class LocalHsm {
     this.mode = mode;
     this.shape = shape;
     this.answer = answer;
-    accepted = mode.properties().accepted();
-    expected = mode.properties().expected();
+    accepted = TestProperties.named("accept.", answer);
+    expected = TestProperties.named("expect.", answer);
   }
 
   public Kind kind() {
@@ -89,6 +90,15 @@ public final class LocalHsm {
 
   public String adminPassword() {
     return answer.get("admin_password");
+  }
+
+  /** Returns the level of its options, or else of the file that they name. */
+  String failOn() {
+    return answer.get("fail_on");
+  }
+
+  Set<String> accepted() {
+    return accepted.keySet();
   }
 
   public HsmControl control() {
@@ -134,6 +144,7 @@ public final class LocalHsm {
     if (!nowAccepted.equals(accepted)) {
       control().accept(nowAccepted);
       accepted = nowAccepted;
+      AwsProcess.followTest();
     }
     if (!nowExpected.equals(expected)) {
       control().expect(nowExpected);

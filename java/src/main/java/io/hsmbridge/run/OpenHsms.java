@@ -4,11 +4,13 @@ import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.run.LocalHsm.Kind;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -52,6 +54,14 @@ public final class OpenHsms {
 
   public static Optional<LocalHsm> current() {
     return Optional.ofNullable(current);
+  }
+
+  /** Returns the findings that the running test accepts. */
+  static Set<String> accepted() {
+    return current()
+        .or(() -> ALL.stream().filter(hsm -> hsm.kind() == Kind.OF_RUN).findAny())
+        .map(LocalHsm::accepted)
+        .orElseGet(() -> LoginMode.ofJvm().properties().accepted().keySet());
   }
 
   /** Returns the home of the HSM that an annotation has given the running test. */
@@ -159,6 +169,7 @@ public final class OpenHsms {
     current = hsm;
     hsm.enterJvm();
     ANNOTATED_HOME.set(hsm.kind() == Kind.TEMPORARY ? null : hsm.home());
+    AwsProcess.followTest();
   }
 
   /** Leaves the JVM without the HSM of an annotation. That stays open. */
@@ -173,6 +184,7 @@ public final class OpenHsms {
       hsm.leaveJvm();
       ANNOTATED_HOME.set(null);
       current = null;
+      AwsProcess.followTest();
     }
   }
 
@@ -180,11 +192,12 @@ public final class OpenHsms {
    * Removes an HSM. Closing twice does nothing, and the HSM of the run stays.
    *
    * @param endSessions ends those of its providers
+   * @return the findings of a temporary HSM that no check has judged
    * @throws IllegalStateException if the HSM cannot be removed
    */
-  public static void close(LocalHsm hsm, Runnable endSessions) {
+  public static Optional<Failure> close(LocalHsm hsm, Runnable endSessions) {
     if (!hsm.markClosed()) {
-      return;
+      return Optional.empty();
     }
     ALL.remove(hsm);
     endSessions.run();
@@ -192,10 +205,24 @@ public final class OpenHsms {
     suspend(hsm);
 
     try {
+      if (hsm.kind() == Kind.TEMPORARY) {
+        return removeAndJudge(hsm.control());
+      }
       hsm.control().remove();
+      return Optional.empty();
     } catch (IOException e) {
       throw new IllegalStateException(
           "The HSM in " + hsm.home() + " cannot be removed: " + e.getMessage(), e);
     }
+  }
+
+  private static Optional<Failure> removeAndJudge(HsmControl hsm) throws IOException {
+    try {
+      AwsProcess.collectObservations();
+    } catch (UncheckedIOException e) {
+      hsm.remove();
+      throw e;
+    }
+    return hsm.close();
   }
 }

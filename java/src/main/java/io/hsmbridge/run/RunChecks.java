@@ -31,9 +31,7 @@ public final class RunChecks {
             .map(HsmControl::name)
             .collect(Collectors.joining(" "));
     try {
-      HsmCommand.ENDPOINTS
-          .values()
-          .forEach(endpoint -> HsmCommand.addObservations(endpoint.apply("uses")));
+      AwsProcess.collectObservations();
       String request = "check %s ''%s %s".formatted(failOn, Channel.quote(test), names);
       return Failure.in(channel.send(request));
     } catch (IOException e) {
@@ -66,13 +64,18 @@ public final class RunChecks {
 
   /** Judges a test that asks for it, and returns the error with the declarations that apply. */
   public static Optional<AssertionError> checkOnRequest(String test, LocalHsm hsm) {
-    Optional<Failure> failure = check(test, hsm.mode().properties().failOn(), hsm, List.of());
+    Optional<Failure> failure = check(test, hsm.failOn(), hsm, List.of());
     return failure.map(each -> errorFor(each, hsm)).or(FailedTests::errorOfRunning);
+  }
+
+  /** Returns the error for an HSM or an endpoint that a test has created with options. */
+  public static AssertionError errorOfOptions(Failure failure) {
+    return failure.asError(List.of(Form.OPTIONS), null);
   }
 
   private static AssertionError errorFor(Failure failure, LocalHsm hsm) {
     if (hsm.kind() == LocalHsm.Kind.TEMPORARY) {
-      return FailedTests.newError(failure.text(), null);
+      return errorOfOptions(failure);
     }
 
     // The caller may be a test of any framework, and hsmbridge.properties applies to all of them.

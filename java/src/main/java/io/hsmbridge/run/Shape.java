@@ -10,13 +10,13 @@ import java.util.Locale;
  * with equal shapes can share an HSM. An empty value is not named; {@code hsmbridge temporary}
  * checks the others.
  *
- * @param asAws the level of the strict mode
+ * @param asAws the level of the strict mode; if it is empty, {@code HSMBRIDGE_AS_AWS} decides
  */
 public record Shape(
     String asAws, String hsmType, String mode, String hsms, List<Path> twin, Switches switches) {
 
   /** The shape that names nothing. */
-  public static final Shape DEFAULT = new Shape("true", "", "", "", List.of(), Switches.NONE);
+  public static final Shape DEFAULT = new Shape("", "", "", "", List.of(), Switches.NONE);
 
   public Shape {
     hsmType = hsmType.toLowerCase(Locale.ROOT);
@@ -42,7 +42,10 @@ public record Shape(
 
   /** Returns the options of {@code hsmbridge temporary}. */
   public List<String> options() {
-    List<String> options = new ArrayList<>(List.of("--as-aws=" + asAws));
+    List<String> options = new ArrayList<>();
+    if (!asAws.isEmpty()) {
+      options.add("--as-aws=" + asAws);
+    }
     if (!hsmType.isEmpty()) {
       options.add("--hsm-type=" + hsmType);
     }

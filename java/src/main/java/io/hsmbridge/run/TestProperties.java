@@ -83,7 +83,8 @@ public record TestProperties(
         Boolean.parseBoolean(answer.get("wants_files")));
   }
 
-  private static Map<String, String> named(String prefix, Map<String, String> answer) {
+  /** Returns the values of an answer whose keys have a prefix, by the rest of those keys. */
+  static Map<String, String> named(String prefix, Map<String, String> answer) {
     Map<String, String> found = new HashMap<>();
     for (Map.Entry<String, String> each : answer.entrySet()) {
       if (each.getKey().startsWith(prefix)) {

@@ -1,13 +1,15 @@
 package io.hsmbridge.testing;
 
 import io.hsmbridge.fixture.ProviderJar;
-import io.hsmbridge.run.CommandPipe;
-import io.hsmbridge.run.HsmCommand;
+import io.hsmbridge.run.AwsProcess;
+import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * An empty AWS with CloudHSM and KMS, in a process that ends when this is closed, or with the JVM.
@@ -25,13 +27,14 @@ import java.util.Map;
  */
 public final class AwsEndpoint implements AutoCloseable {
 
-  private final CommandPipe pipe = new CommandPipe("--aws");
+  private final AwsProcess process;
+  private final String test;
   private final URI url;
 
-  AwsEndpoint() throws IOException {
-    url = URI.create(pipe.send("url").get("url"));
-    pipe.send("reset " + CommandPipe.quoteOptions());
-    HsmCommand.ENDPOINTS.put(this, request -> pipe.send(request, UncheckedIOException::new));
+  AwsEndpoint(String test, String... options) throws IOException {
+    this.test = test;
+    process = new AwsProcess(options);
+    url = URI.create(process.send("url").get("url"));
   }
 
   /**
@@ -51,7 +54,7 @@ public final class AwsEndpoint implements AutoCloseable {
    * @throws UncheckedIOException if the endpoint's process does not answer
    */
   public Path home() {
-    return Path.of(pipe.send("home", UncheckedIOException::new).get("home"));
+    return Path.of(process.send("home").get("home"));
   }
 
   /**
@@ -60,8 +63,7 @@ public final class AwsEndpoint implements AutoCloseable {
    * @throws UncheckedIOException if the endpoint's process fails to delete them, or does not answer
    */
   public void reset() {
-    HsmCommand.addObservations(
-        pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new));
+    process.reset();
   }
 
   /**
@@ -77,13 +79,12 @@ public final class AwsEndpoint implements AutoCloseable {
   /**
    * Creates an active cluster with options.
    *
-   * @param options those of {@link TemporaryHsm#TemporaryHsm(String...)}
+   * @param options those of {@link TemporaryHsm#TemporaryHsm(String...)} that describe a cluster
    * @return the cluster, which lasts until the next reset
    * @throws UncheckedIOException for a wrong option
    */
   public ActiveCluster activeCluster(String... options) {
-    Map<String, String> info =
-        pipe.send("cluster " + CommandPipe.quoteOptions(options), UncheckedIOException::new);
+    Map<String, String> info = process.createCluster(options);
     return new ActiveCluster(
         info.get("cluster"),
         Path.of(info.get("home")),
@@ -93,19 +94,17 @@ public final class AwsEndpoint implements AutoCloseable {
   }
 
   /**
-   * Ends the process, and removes all clusters.
+   * Ends the process, and removes all clusters. Closing twice does nothing.
    *
+   * @throws AssertionError after that, with the findings. If the test has an HSM or {@code
+   *     hsmbridge.properties}, they are judged with that HSM's instead.
    * @throws UncheckedIOException if the process does not answer
    */
   @Override
   public void close() {
-    if (HsmCommand.ENDPOINTS.remove(this) != null) {
-      reset();
-    }
-    try {
-      pipe.end();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    Optional<Failure> failure = process.close(test);
+    if (failure.isPresent()) {
+      throw RunChecks.errorOfOptions(failure.get());
     }
   }
 

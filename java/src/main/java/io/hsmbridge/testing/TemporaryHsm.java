@@ -2,6 +2,7 @@ package io.hsmbridge.testing;
 
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.LocalHsm;
 import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
@@ -29,12 +30,13 @@ import java.util.Optional;
  * of its crypto user, so that providers created by the tested program use the same HSM. JCA's
  * provider list is global, so a JVM has only one such HSM at a time.
  *
- * <p>It ignores {@code hsmbridge.properties}, unless the option {@code --properties} names that
- * file. Of the options, only {@code --as-aws} and {@code --aws-limits} make it strict.
+ * <p>It refuses what AWS refuses, and {@link #close} fails the test for its findings. It ignores
+ * {@code hsmbridge.properties}, unless the option {@code --properties} names that file.
  */
 public final class TemporaryHsm implements TestHsm, AutoCloseable {
 
   private final LocalHsm hsm;
+  private volatile boolean hasThrown;
 
   /**
    * Creates the HSM and registers its provider last. A provider of the same name is restored on
@@ -51,8 +53,8 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
   /**
    * Creates an HSM with options.
    *
-   * @param options those of {@code hsmbridge temporary}, such as {@code "--mode", "fips",
-   *     "--as-aws"}
+   * @param options those of {@code hsmbridge temporary}, such as {@code "--mode", "fips"} or {@code
+   *     "--accept", "ecdsa-p1363=Only the demo uses it"}
    * @throws IllegalStateException for a wrong option, and as {@link #TemporaryHsm()} does
    */
   public TemporaryHsm(String... options) {
@@ -74,8 +76,19 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * @throws IllegalStateException if it does not start
    */
   public static AwsEndpoint aws() {
+    return aws(new String[0]);
+  }
+
+  /**
+   * Starts an empty AWS with options, which also apply to its active clusters.
+   *
+   * @param options as for {@link #TemporaryHsm(String...)}
+   * @return the endpoint; close it after the tests
+   * @throws IllegalStateException for a wrong option, or if it does not start
+   */
+  public static AwsEndpoint aws(String... options) {
     try {
-      return new AwsEndpoint();
+      return new AwsEndpoint(caller(), options);
     } catch (IOException e) {
       throw new IllegalStateException("AWS's API does not start: " + e.getMessage(), e);
     }
@@ -146,8 +159,12 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void assertNoFindings() {
-    Optional<AssertionError> error = RunChecks.checkOnRequest(caller(), hsm);
+    throwIfPresent(RunChecks.checkOnRequest(caller(), hsm));
+  }
+
+  private void throwIfPresent(Optional<AssertionError> error) {
     if (error.isPresent()) {
+      hasThrown = true;
       throw error.get();
     }
   }
@@ -217,10 +234,15 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * Removes the HSM with all its keys, and every provider of the name {@code CloudHSM} that the
    * test registered. Closing twice does nothing.
    *
+   * @throws AssertionError after that, with the findings since the last {@link #assertNoFindings}
    * @throws IllegalStateException if the HSM cannot be removed
    */
   @Override
   public void close() {
-    Fixtures.close(hsm);
+    boolean mayRepeatFailure = hsm.isOpen() && !hasThrown;
+    throwIfPresent(Fixtures.close(hsm).map(RunChecks::errorOfOptions));
+    if (mayRepeatFailure) {
+      throwIfPresent(FailedTests.errorOfRunning());
+    }
   }
 }

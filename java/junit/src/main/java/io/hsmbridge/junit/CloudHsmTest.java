@@ -90,8 +90,7 @@ public @interface CloudHsmTest {
   /**
    * The number of HSMs.
    *
-   * @return 1 to 28. The default is the twin's number. Without a twin, it is two in the strict
-   *     mode, and otherwise one.
+   * @return 1 to 28. The default is the twin's number, or two without a twin.
    */
   int hsms() default 0;
 
@@ -112,7 +111,7 @@ public @interface CloudHsmTest {
   String[] configureJce() default {};
 
   /**
-   * The strict mode.
+   * The strict mode. The variable {@code HSMBRIDGE_AS_AWS=false} leaves it for all tests.
    *
    * @return whether the HSM refuses what AWS refuses
    */

@@ -104,12 +104,19 @@ record Settings(
 
   private static Shape shapeOf(CloudHsmTest test) {
     return new Shape(
-        test.awsLimits() ? "limits" : String.valueOf(test.asAws()),
+        strictnessOf(test),
         test.hsmType(),
         test.clusterMode(),
         test.hsms() == 0 ? "" : String.valueOf(test.hsms()),
         Stream.of(test.twin()).map(PropertiesFile::resolve).toList(),
         switchesOf(test));
+  }
+
+  private static String strictnessOf(CloudHsmTest test) {
+    if (test.awsLimits()) {
+      return "limits";
+    }
+    return test.asAws() ? Shape.DEFAULT.asAws() : "false";
   }
 
   private static Switches switchesOf(CloudHsmTest test) {
