@@ -10,7 +10,7 @@ class Shape(TypedDict, total=False):
 
     hsm_type: Annotated[str, "hsm2m.medium or hsm1.medium"]
     mode: Annotated[str, "fips or non-fips"]
-    hsms: Annotated[int | str, "how many HSMs a cluster has; by default 2"]
+    hsms: Annotated[int | str, "how many HSMs a cluster has"]
     twin: Annotated[
         str | Path | Sequence[str | Path], "a file or folder that describes a real cluster; may be repeated"
     ]

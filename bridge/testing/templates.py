@@ -11,8 +11,7 @@ from typing import NamedTuple
 
 from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.findings.strict_mode import Strictness, new_cluster_strictness, stated_strictness
-from bridge.engine.limits import MIN_KEY_COPIES
+from bridge.engine.findings.strict_mode import Strictness, default_size, new_cluster_strictness, stated_strictness
 from bridge.engine.model.passwords import PasswordHash, hash_password
 from bridge.engine.model.users import Actor, User, new_user
 from bridge.engine.state.membership import Membership
@@ -63,7 +62,7 @@ def strictness_of_shape(shape: Shape) -> Strictness:
 
 
 def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
-    """Validate a shape. Unless it says otherwise, the cluster has the HSMs that AWS's client needs.
+    """Validate a shape. A strict cluster defaults to the HSMs that AWS's client needs.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value.
@@ -83,7 +82,7 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
         _twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=number, properties=properties
     )
     if not plan.hsms:
-        plan = replace(plan, hsms=MIN_KEY_COPIES)
+        plan = replace(plan, hsms=default_size(strictness))
     return plan, strictness
 
 

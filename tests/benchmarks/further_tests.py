@@ -48,8 +48,8 @@ def _batches(setup: Setup, command: Sequence[str], folder: Path, warm_up: int = 
 
 def _options(folder: Path, prefix: str, strict: bool, keys: int) -> list[str]:
     options = []
-    if strict:
-        options.append(f"{prefix}as-aws=true")
+    if not strict:
+        options.append(f"{prefix}as-aws=false")
     if keys:
         options.append(f"{prefix}twin={write_twin(folder / 'twin.json', keys)}")
     return options

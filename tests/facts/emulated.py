@@ -30,7 +30,7 @@ def without_logins(environment: Mapping[str, str]) -> dict[str, str]:
 @contextmanager
 def emulated_hsm() -> Iterator[dict[str, str]]:
     """Create an HSM, and yield an environment that selects it and logs in."""
-    with TemporaryHsm() as hsm:
+    with TemporaryHsm(as_aws=False, fail_on="never") as hsm:
         login = {"HSMBRIDGE_HOME": str(hsm.home), "HSM_USER": hsm.user, "HSM_PASSWORD": hsm.password}
         yield {**without_logins(os.environ), **login}
 

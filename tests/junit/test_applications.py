@@ -55,6 +55,7 @@ def test_an_annotation_that_only_sets_the_level_keeps_the_cluster(run):
 def test_a_finding_of_kms_fails_its_test(run):
     assert "(rsa-aes-for-secrets)" in trace_of(run, "WithKms.causesAFinding")
     assert "(rsa-aes-for-secrets)" in trace_of(run, "WithKms.hasItsOwnEndpoint")
+    assert trace_of(run, "WithKms.accepts") == ""
     assert trace_of(run, "WithKms.onlyCreatesAKey") == ""
 
 

@@ -213,7 +213,7 @@ def test_a_killed_client_leaves_no_process_no_folder_and_an_unfinished_run(folde
 def test_the_fixtures_give_a_twin_a_drill_an_address_a_provider_aws_and_the_report(folder, twin, report):
     (folder / "test_it.py").write_text(USERS_TESTS)
 
-    printed = run(*PYTEST, "--cloudhsm-fail-on=fails", exit_code=1).stdout
+    printed = run(*PYTEST, "--cloudhsm-as-aws=false", exit_code=1).stdout
 
     assert "1 failed, 4 passed" in printed
     assert "FAILED test_it.py::test_provider - Failed" in printed

@@ -175,7 +175,7 @@ def test_a_refusal_for_another_reason_stays_a_finding(measured, out):
 
 
 def test_a_temporary_hsm_keeps_the_result_after_a_reset(measured):
-    with TemporaryHsm(twin=measured["differing"].file, as_aws=True) as hsm:
+    with TemporaryHsm(twin=measured["differing"].file, fail_on="never") as hsm:
         hsm.reset()
         hsm.session.record_finding("ecdsa-p1363")
 

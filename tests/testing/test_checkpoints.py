@@ -64,7 +64,7 @@ class Place:
 @pytest.fixture
 def place(request) -> Iterator[Place]:
     with (
-        TemporaryHsm(hsms=getattr(request, "param", 2)) as hsm,
+        TemporaryHsm(hsms=getattr(request, "param", 2), as_aws=False, fail_on="never") as hsm,
         closing(Cluster(hsm.home)) as cluster,
         closing(Checkpoints(hsm.home)) as checkpoints,
     ):

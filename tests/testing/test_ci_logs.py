@@ -70,7 +70,7 @@ def test_label_of_a_twin_stays_text(tmp_path, text):
 @each_command
 @pytest.mark.parametrize("form", ["text", "markdown", "json"])
 def test_report_has_no_command(text, form):
-    with TemporaryHsm() as hsm:
+    with TemporaryHsm(as_aws=False, fail_on="never") as hsm:
         hsm.session.record_finding("ecdsa-p1363", text, text)
         hsm.session.record_finding("hkdf")
         report = run(hsm.home, {}, "report", "--format", form, "--accept", f"hkdf={text}")
@@ -90,7 +90,7 @@ def test_usage_error_has_no_command(tmp_path, text):
 
 @pytest.mark.programs
 def test_run_of_pytest_has_no_command(machine, tmp_path):
-    output = pytest_runs.run(machine, tmp_path, TESTS, "--cloudhsm-fail-on=may-fail", "--cloudhsm-report=report.json")
+    output = pytest_runs.run(machine, tmp_path, TESTS, "--cloudhsm-as-aws=false", "--cloudhsm-report=report.json")
 
     assert f"{len(COMMANDS)} failed, 1 passed" in output
     assert "\\u003a:error::reason" in output

@@ -22,13 +22,13 @@ LOSSES = ("lose-hsm", "replace-hsm")
 
 @pytest.fixture
 def one() -> Iterator[TemporaryHsm]:
-    with TemporaryHsm() as hsm:
+    with TemporaryHsm(hsms=1, as_aws=False, fail_on="never") as hsm:
         yield hsm
 
 
 @pytest.fixture
 def two() -> Iterator[TemporaryHsm]:
-    with TemporaryHsm(hsms=2) as hsm:
+    with TemporaryHsm(hsms=2, fail_on="never") as hsm:
         yield hsm
 
 

@@ -42,13 +42,13 @@ def test_faults_apply_to_the_session():
 @pytest.mark.parametrize(
     ("shape", "hsms", "strictness"),
     [
-        ({}, 1, "false"),
-        ({"hsms": 3}, 3, "false"),
-        ({"as_aws": True}, 2, "true"),
+        ({}, 2, "true"),
+        ({"hsms": 3}, 3, "true"),
+        ({"as_aws": False}, 1, "false"),
         ({"as_aws": "limits", "hsms": "1"}, 1, "limits"),
     ],
 )
-def test_a_strict_cluster_has_two_hsms_by_default(shape, hsms, strictness):
+def test_a_cluster_is_strict_with_two_hsms_by_default(shape, hsms, strictness):
     with TemporaryHsm(**shape) as hsm:
         assert len(hsm.session.hsms()) == hsms
         assert hsm.session.strictness == strictness
@@ -144,7 +144,7 @@ def test_a_wrong_shape_is_refused_and_leaves_nothing(tmp_path, shape, text):
 
 def test_the_command_accepts_options_as_arguments_and_in_requests(machine):
     requests = ["", "--hsms 3 --aws-limits", "--hsms", "--help", "--twin 'a b", "--mode=x\r", "nobody report"]
-    command = ["hsmbridge", "temporary", "--as-aws"]
+    command = ["hsmbridge", "temporary", "--mode=fips"]
     with subprocess.Popen(command, env=machine.environment, stdin=-1, stdout=-1, text=True, bufsize=1) as process:
         print(*requests, sep="\n", file=process.stdin)
         first, second, *wrong = (json.loads(process.stdout.readline()) for _ in requests)

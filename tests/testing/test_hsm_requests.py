@@ -107,7 +107,7 @@ def test_the_command_line_takes_no_password(machine):
 
 
 @pytest.mark.parametrize(
-    ("line", "error"), [("check never test", "with the name of the test's HSM"), ("check never test x", "no HSM 'x'")]
+    ("line", "error"), [("check never", "with the name of the test's HSM"), ("check never test x", "no HSM 'x'")]
 )
 def test_a_wrong_check_of_the_run_is_refused(client, line, error):
     assert error in client.send(line)["error"]

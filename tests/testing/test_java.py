@@ -157,12 +157,12 @@ def test_options_and_the_property_shape_the_hsm(machine, classes, tmp_path):
     path = f"{jar_path()}:{classes}"
     twin = tmp_path / "the bank's \\ #Schlüssel.json"
     twin.write_text(TWIN)
-    ran = java(machine, path, "Shapes", "--twin", str(twin))
+    ran = java(machine, path, "-Dhsmbridge.as.aws=false", "Shapes", "--twin", str(twin))
     assert ran.stdout.startswith("app false\n")
     assert "fips-triple-des" in ran.stdout
     assert ", at Shapes\n" in ran.stderr
     assert "hsmbridge twin: Crypto users: app (" in ran.stderr
-    ran = java(machine, path, "-Dhsmbridge.as.aws=true", "Shapes", "--mode", "FIPS")
+    ran = java(machine, path, "Shapes", "--mode", "FIPS", "--fail-on", "never")
     assert re.match("alice true\n.*This HSM is in FIPS mode", ran.stdout), ran
     ran = java(machine, path, "Shapes", "--hsms", "many")
     assert re.match("Cannot create an HSM: .*'--hsms': 'many'", ran.stdout), ran
@@ -186,12 +186,13 @@ def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @needs("mvn")
-def test_junit_4_reports_a_finding_and_strict_testng_fails_for_it(machine, classpath, tmp_path):
+def test_a_finding_fails_lenient_junit_4_at_the_close_and_testng_at_the_call(machine, classpath, tmp_path):
     file = tmp_path / "report.json"
-    machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
+    machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000", HSMBRIDGE_AS_AWS="false")
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
-    assert "OK (3 tests)" in ran.stdout, ran
+    assert "Tests run: 3,  Failures: 1" in ran.stdout, ran
+    assert "signsForTheBrowser(ReceiptsTest)\njava.lang.AssertionError: This would fail in production" in ran.stdout
     assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363\n")
     assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
@@ -202,7 +203,7 @@ def test_junit_4_reports_a_finding_and_strict_testng_fails_for_it(machine, class
     assert len(only["places"]) == 1
     assert report["hsms"] == 3
 
-    machine.environment["HSMBRIDGE_AS_AWS"] = "true"
+    del machine.environment["HSMBRIDGE_AS_AWS"]
     options = ("-d", str(tmp_path / "testng"), "-verbose", "2", "-testclass", "ReceiptsTest")
     ran = java(machine, classpath, "org.testng.TestNG", *options)
     assert re.search(r"FAILED: \S*signsForTheBrowser\s+java.security.NoSuchAlgorithmException", ran.stdout), ran
@@ -245,6 +246,25 @@ def reports_of(ran: subprocess.CompletedProcess[str]) -> dict[str, str]:
     return dict(part.strip().split("\n", 1) for part in ran.stdout.split("=== ")[1:])
 
 
+def test_closing_cleans_up_and_then_throws_the_findings_that_the_options_leave(machine, classes, tmp_path):
+    machine.environment.pop("HSMBRIDGE_CONFIG")
+    file = tmp_path / "team.properties"
+    file.write_text("accept.ecdsa-p1363 = Only in tests\nfail-on = never")
+
+    printed = reports_of(java(machine, f"{jar_path()}:{classes}", "Closing", str(file)))
+
+    assert re.fullmatch(r'(?s)refused\n.*"--expect", "ecdsa-p1363=REASON"\nclean', printed["refused"])
+    assert re.fullmatch(r'(?s)allowed\n.*"--accept", "ecdsa-p1363=REASON"\nclean', printed["lenient"])
+    assert re.fullmatch(r"(?s).*\(gcm-iv-not-read\).*\nclean", printed["lost"])
+    assert printed["accepted"] == printed["by file"] == "allowed\nclean"
+    assert printed["expected"] == "refused\nclean"
+    assert printed["never"] == printed["level by file"] == "clean"
+    assert "(gcm-iv-not-read)" in printed["over file"]
+    assert printed["asserted"] == "asserted\nclean"
+    assert re.match(r"(?s)refused\n.*\(ecdsa-p1363\)", printed["aws"])
+    assert printed["aws accepted"] == "allowed"
+
+
 def habits_in(report: str) -> list[str]:
     return [row.name for row in RULES_BY_INTERFACE["habits"] if f"\n  {row.name}\n" in report]
 
@@ -252,6 +272,7 @@ def habits_in(report: str) -> list[str]:
 def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(machine, classes):
     del machine.environment["HSM_USER"]  # one of the programs logs in itself
     del machine.environment["HSM_PASSWORD"]
+    machine.environment["HSMBRIDGE_AS_AWS"] = "false"  # the strict mode would end some at their first call
     reports = reports_of(java(machine, f"{jar_path()}:{classes}", "Habits", *HABITS, *NO_HABITS, "hearsOfTooMuch"))
 
     for program, row in HABITS.items():
@@ -272,7 +293,6 @@ def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(mac
 
 
 def test_the_strict_mode_does_not_let_a_stream_swallow_a_refusal(machine, classes):
-    machine.environment["HSMBRIDGE_AS_AWS"] = "true"
     ran = java(machine, f"{jar_path()}:{classes}", "Habits", "streamsTooMuch")
     assert ran.returncode == 1
     assert "(swallowed-refusal, documented)" in ran.stderr

@@ -39,6 +39,7 @@ def test_provider(cloudhsm, cloudhsm_provider, turn):
     assert turn != 1, "on purpose"
 
 
+@pytest.mark.cloudhsm(as_aws=False)
 @pytest.mark.parametrize("turn", range(2))
 def test_session(cloudhsm, turn):
     assert cloudhsm.session.find({}) == []
@@ -77,11 +78,11 @@ def test_each_test_begins_with_nothing(aws_endpoint, turn):
     assert aws_endpoint.session.client("kms").list_keys()["Keys"] != []
 
 
-@pytest.mark.cloudhsm(as_aws=True, mode="fips")
-def test_as_production_is(aws_endpoint):
+@pytest.mark.cloudhsm(as_aws=False, mode="fips")
+def test_lenient(aws_endpoint):
     aws_endpoint.reset()
-    assert (aws_endpoint.active_cluster().home / "as-aws").exists()
-    aws_endpoint.active_cluster(hsm_type="hsm1.medium", hsms=1)
+    assert not (aws_endpoint.active_cluster(hsms=2).home / "as-aws").exists()
+    aws_endpoint.active_cluster(hsm_type="hsm1.medium")
     known = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
     shapes = {(each["HsmType"], each["Mode"], len(each["Hsms"])) for each in known}
     assert shapes == {("hsm2m.medium", "FIPS", 2), ("hsm1.medium", "FIPS", 1)}
@@ -91,7 +92,7 @@ def test_as_production_is(aws_endpoint):
 
 def test_a_cluster_is_there_in_one_call(aws_endpoint):
     cluster = aws_endpoint.active_cluster()
-    assert not (cluster.home / "as-aws").exists()  # although the test before was strict
+    assert (cluster.home / "as-aws").exists()  # although the test before was lenient
     (known,) = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
     assert (known["ClusterId"], known["State"]) == (cluster.cluster, "ACTIVE")
     assert cluster.ca.read_text().startswith("-----BEGIN CERTIFICATE-----")
@@ -117,7 +118,7 @@ import pytest
 
 from bridge.engine import HsmError, MechanismType
 
-pytestmark = pytest.mark.cloudhsm(as_aws=True)
+pytestmark = pytest.mark.cloudhsm(as_aws=True, expect={"fips-triple-des": "A negative test"})
 
 
 def test_of_the_run(cloudhsm):
@@ -181,12 +182,14 @@ def test_each_test_has_an_empty_aws_also_behind_a_proxy(machine, tmp_path):
 
 
 def test_an_aws_whose_process_was_killed_says_so():
-    with AwsEndpoint() as endpoint:
-        endpoint._process.kill()
-        endpoint._process.wait()
+    endpoint = AwsEndpoint()
+    endpoint._process.kill()
+    endpoint._process.wait()
 
-        with pytest.raises(RuntimeError, match="Its process was killed"):
-            endpoint.reset()
+    with pytest.raises(RuntimeError, match="Its process was killed"):
+        endpoint.reset()
+    with pytest.raises(RuntimeError, match="Its process was killed"):
+        endpoint.close()  # its findings are lost
 
 
 def test_the_plugin_loads_nothing_unless_it_is_used(machine, tmp_path):

@@ -246,12 +246,35 @@ def test_the_files_of_the_first_test_work_in_the_children_of_the_next(machine, t
 
 
 @pytest.mark.parametrize(("when", "result"), [("import", "passed"), ("set-up", "failed"), ("teardown", "error")])
-def test_a_finding_outside_the_tests_hsm_is_in_the_report(machine, tmp_path, when, result):
-    output = run(machine, tmp_path, f"WHEN = {when!r}\n{REFUSED_OUTSIDE}", NAMED, "--cloudhsm-report=report.json")
+def test_a_finding_outside_the_tests_hsm_fails_the_run(machine, tmp_path, when, result):
+    tests = f"WHEN = {when!r}\n{REFUSED_OUTSIDE}"
+    output = run(machine, tmp_path, tests, NAMED, "--cloudhsm-report=report.json", exit_code=1)
 
     assert f" 1 {result} in " in output, output
     (finding,) = json.loads((tmp_path / "report.json").read_text())["refused"]
     assert (finding["row"], finding["refusals"]) == ("pkcs11-oaep-two-hashes", 1)
+
+
+def test_workers_fail_the_run_once_for_a_finding_of_an_import(machine, tmp_path):
+    output = run(machine, tmp_path, f"WHEN = 'import'\n{REFUSED_OUTSIDE}", NAMED, "-n", "2", exit_code=1)
+
+    assert output.count('If you expect this error, add: --cloudhsm-expect="pkcs11-oaep-two-hashes=REASON"') == 1
+
+
+def test_a_finding_fails_the_run_if_a_test_without_an_hsm_ends_its_fixture(machine, tmp_path):
+    tests = f"WHEN = 'teardown'\n{REFUSED_OUTSIDE}\ndef test_without_an_hsm():\n    pass"
+
+    output = run(machine, tmp_path, tests, NAMED, exit_code=1)
+
+    assert " 2 passed in " in output, output
+    assert "hsmbridge fails this run for findings outside the tests" in output
+
+
+@pytest.mark.parametrize("option", ["--cloudhsm-expect=pkcs11-oaep-two-hashes=A probe", "--cloudhsm-fail-on=never"])
+def test_the_options_apply_outside_the_tests(machine, tmp_path, option):
+    output = run(machine, tmp_path, f"WHEN = 'import'\n{REFUSED_OUTSIDE}", NAMED, option, exit_code=0)
+
+    assert "fails this run" not in output
 
 
 def test_a_key_of_a_wider_fixture_is_explained(machine, tmp_path):

@@ -27,11 +27,12 @@ def test_clean(cloudhsm):
     pass
 
 
+@pytest.mark.cloudhsm(as_aws=False)
 def test_refused(cloudhsm_provider):
     jpype.JClass("java.security.Signature").getInstance(P1363, cloudhsm_provider)
 
 
-@pytest.mark.cloudhsm(as_aws=True, accept={"ecdsa-p1363": "Only in tests"})
+@pytest.mark.cloudhsm(accept={"ecdsa-p1363": "Only in tests"})
 def test_accepted(cloudhsm_provider):
     jpype.JClass("java.security.Signature").getInstance(P1363, cloudhsm_provider)
 
@@ -78,8 +79,6 @@ def test_typo(cloudhsm):
 AWS = """
 import pytest
 
-pytestmark = pytest.mark.cloudhsm(fail_on="may-fail")
-
 
 def begin_import(aws_endpoint):
     kms = aws_endpoint.client("kms")
@@ -87,21 +86,58 @@ def begin_import(aws_endpoint):
     kms.get_parameters_for_import(KeyId=key, WrappingAlgorithm="RSA_AES_KEY_WRAP_SHA_256", WrappingKeySpec="RSA_2048")
 
 
+@pytest.mark.cloudhsm(as_aws=False)
 def test_refused(aws_endpoint):
     begin_import(aws_endpoint)
     aws_endpoint.reset()
 
 
-@pytest.mark.cloudhsm(as_aws=True, accept={"rsa-aes-for-secrets": "Only in tests"})
+@pytest.mark.cloudhsm(accept={"rsa-aes-for-secrets": "Only in tests"})
 def test_accepted(aws_endpoint):
     aws_endpoint.reset()
     begin_import(aws_endpoint)
 
 
-@pytest.mark.cloudhsm(as_aws=True, fail_on="never")
+@pytest.mark.cloudhsm(fail_on="never")
 def test_no_longer_accepted(aws_endpoint):
     with pytest.raises(Exception, match="rsa-aes-for-secrets"):
         begin_import(aws_endpoint)
+"""
+
+KEPT_CLIENT = """
+
+@pytest.fixture(scope="session")
+def kept():
+    endpoints = []
+    yield endpoints
+    with pytest.raises(Exception, match="rsa-aes-for-secrets"):
+        begin_import(endpoints[0])
+
+
+def test_keeps_it(aws_endpoint, request):
+    request.getfixturevalue("kept").append(aws_endpoint)
+"""
+
+IN_JAVA = """
+from jpype import JClass
+
+
+def new_key(provider):
+    return JClass("javax.crypto.KeyGenerator").getInstance("AES", provider).generateKey()
+
+
+def test_is_sound(cloudhsm_provider):
+    assert new_key(cloudhsm_provider).getEncoded() is None
+
+
+def test_lacks_the_algorithm(cloudhsm_provider):
+    JClass("java.security.Signature").getInstance("SHA256withECDSAinP1363Format", cloudhsm_provider)
+
+
+def test_loses_the_iv(cloudhsm_provider):
+    cipher = JClass("javax.crypto.Cipher").getInstance("AES/GCM/NoPadding", cloudhsm_provider)
+    cipher.init(1, new_key(cloudhsm_provider), JClass("javax.crypto.spec.GCMParameterSpec")(128, bytes(12)))
+    cipher.doFinal(b"data")
 """
 
 SIGNER = """import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
@@ -196,7 +232,7 @@ def problems(file):
 
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_a_finding_fails_its_test(machine, tmp_path, workers):
-    ini = "[pytest]\ncloudhsm_fail_on = may-fail\ncloudhsm_accept =\n  short-names = A library = old"
+    ini = "[pytest]\ncloudhsm_accept =\n  short-names = A library = old"
     (tmp_path / "pytest.ini").write_text(ini)
     run(machine, tmp_path, TESTS, "-n", workers, "--junitxml=junit.xml", "--cloudhsm-report=report.json")
 
@@ -234,8 +270,19 @@ def test_findings_of_aws_fail_their_test_too(machine, tmp_path):
     assert "(rsa-aes-for-secrets)" in found["test_refused"].text
 
 
-def test_no_finding_fails_a_test_by_default(machine, tmp_path):
-    assert " 1 passed in " in run(machine, tmp_path, DOUBT)
+def test_without_options_a_lacking_algorithm_and_a_lost_iv_fail_their_tests(machine, tmp_path):
+    assert failed_tests(machine, tmp_path, IN_JAVA) == ["test_lacks_the_algorithm", "test_loses_the_iv"]
+
+
+def test_the_level_never_fails_no_test(machine, tmp_path):
+    assert " 1 passed in " in run(machine, tmp_path, DOUBT, "--cloudhsm-fail-on=never")
+
+
+def test_a_kept_client_of_aws_fails_the_run_after_the_last_test(machine, tmp_path):
+    output = run(machine, tmp_path, AWS + KEPT_CLIENT, "-k", "keeps", exit_code=1)
+
+    assert " 1 passed, " in output
+    assert '--cloudhsm-expect="rsa-aes-for-secrets=REASON"' in output
 
 
 @pytest.mark.parametrize(
@@ -278,7 +325,7 @@ def test_expected(cloudhsm):
 
 
 def test_an_expected_refusal_happens_and_fails_no_test(machine, tmp_path):
-    output = run(machine, tmp_path, EXPECTED, "--cloudhsm-as-aws=true", "--cloudhsm-fail-on=fails", "-rf")
+    output = run(machine, tmp_path, EXPECTED, "--cloudhsm-fail-on=fails", "-rf")
     assert re.findall(r"^FAILED \S+::(\w+)", output, re.MULTILINE) == ["test_refused"]
     assert '@pytest.mark.cloudhsm(expect={"ecdsa-p1363": "REASON"})' in output
 
@@ -328,13 +375,13 @@ def test_a_killed_pytest_leaves_a_named_run_unfinished(machine, tmp_path, shared
 
 def failed_tests(machine, folder, tests):
     """Run tests that must have no error, and return the names of those that fail."""
-    output = run(machine, folder, tests, "--cloudhsm-fail-on=may-fail", "-rfE")
+    output = run(machine, folder, tests, "-rfE")
     assert "ERROR" not in output
     return re.findall(r"^FAILED \S+::(\w+)", output, re.MULTILINE)
 
 
-def test_a_skipped_subtest_hides_no_finding(machine, tmp_path):
-    assert failed_tests(machine, tmp_path, SUBTESTS) == ["test_subtest", "test_unittest"]
+def test_a_skip_hides_no_finding(machine, tmp_path):
+    assert failed_tests(machine, tmp_path, SUBTESTS) == ["test_subtest", "test_unittest", "test_skipped"]
 
 
 def test_closing_the_hsm_hides_no_finding(machine, tmp_path):
@@ -349,7 +396,7 @@ def test_uses_returns_the_observations_as_the_report_has_them(machine, tmp_path)
 
 
 def test_a_finding_is_not_the_failure_that_xfail_expects(machine, tmp_path):
-    assert failed_tests(machine, tmp_path, XFAIL) == ["test_strict", "test_lenient"]
+    assert failed_tests(machine, tmp_path, XFAIL) == ["test_strict", "test_lenient", "test_own_error"]
 
 
 @pytest.mark.parametrize(("options", "stays"), [([], False), (["--help"], True), (["--collect-only"], True)])

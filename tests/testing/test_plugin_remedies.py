@@ -28,7 +28,6 @@ def test_missing_import(cloudhsm_provider):
     from com.example import Missing
 
 
-@pytest.mark.cloudhsm(as_aws=True)
 def test_remedy_for_refusal(cloudhsm_provider):
     with pytest.raises(Exception):
         JClass("java.security.Signature").getInstance("SHA256withECDSAinP1363Format", cloudhsm_provider)

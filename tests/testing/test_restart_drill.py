@@ -53,7 +53,8 @@ def test_restart(cloudhsm, is_persistent):
 
 @pytest.fixture(params=[1, 2])
 def hsm(request):
-    with TemporaryHsm(users={"orders": "a password", "batch": "a password"}, hsms=request.param) as hsm:
+    users = {"orders": "a password", "batch": "a password"}
+    with TemporaryHsm(users=users, hsms=request.param, as_aws=request.param > 1) as hsm:
         yield hsm
 
 

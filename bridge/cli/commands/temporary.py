@@ -19,7 +19,7 @@ _shape_options = options(
     file_option("--properties", text="A file hsmbridge.properties, which the other options override."),
     click.option("--hsm-type", metavar="TYPE", help="hsm2m.medium, the default, or hsm1.medium."),
     click.option("--mode", metavar="MODE", help="fips or non-fips."),
-    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 2."),
+    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 2, or 1 with --as-aws=false."),
     file_option("--twin", multiple=True, text="File or folder that describes a real cluster; may be repeated."),
     # Not `strict_options`, which set a variable for the whole process: these apply to one HSM.
     click.option(

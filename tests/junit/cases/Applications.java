@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import io.hsmbridge.junit.AcceptFinding;
 import io.hsmbridge.junit.CloudHsmTest;
 import io.hsmbridge.junit.FailOn;
 import io.hsmbridge.run.OwnServers;
@@ -262,6 +263,15 @@ final class Applications {
     }
 
     @Test
+    @AcceptFinding(name = "rsa-aes-for-secrets", reason = "Only in tests")
+    void accepts() throws Exception {
+      Aws.prepareImport(AWS);
+      try (AwsEndpoint aws = TemporaryHsm.aws()) {
+        Aws.prepareImport(aws);
+      }
+    }
+
+    @Test
     void onlyCreatesAKey() throws Exception {
       Aws.call(AWS, "kms", "TrentService.CreateKey", "{}");
     }
@@ -379,7 +389,7 @@ final class Applications {
 
     @Test
     void assertsForItself() throws Exception {
-      try (TemporaryHsm hsm = new TemporaryHsm("--as-aws")) {
+      try (TemporaryHsm hsm = new TemporaryHsm()) {
         Provider remote = Program.connect(hsm.host(), hsm.port(), hsm.caFile());
         Program.generate("AES", remote);
         hsm.assertNoFindings();

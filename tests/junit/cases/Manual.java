@@ -73,11 +73,10 @@ class PaymentsTest {
 class WithoutTheExtensionTest {
   @Test
   void hasNoKeys() throws Exception {
-    try (TemporaryHsm hsm = new TemporaryHsm("--as-aws")) {
+    try (TemporaryHsm hsm = new TemporaryHsm()) {
       KeyStore keys = KeyStore.getInstance("CloudHSM", hsm.provider());
       keys.load(null, null);
       assertEquals(0, keys.size());
-      hsm.assertNoFindings();
     }
   }
 

@@ -106,7 +106,7 @@ public final class Runners {
   static class Asserting {
     @Test
     void hasAFinding() {
-      try (TemporaryHsm hsm = new TemporaryHsm("--as-aws")) {
+      try (TemporaryHsm hsm = new TemporaryHsm()) {
         startOnce("asserting");
         hsm.assertNoFindings();
       }
@@ -114,7 +114,7 @@ public final class Runners {
 
     @Test
     void expectsAFindingAndIsFlaky() {
-      try (TemporaryHsm hsm = new TemporaryHsm("--as-aws")) {
+      try (TemporaryHsm hsm = new TemporaryHsm()) {
         assertThrows(Exception.class, Runners::askForP1363);
         assertThrows(AssertionError.class, hsm::assertNoFindings);
         hsm.assertNoFindings();

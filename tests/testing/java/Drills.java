@@ -14,7 +14,7 @@ public final class Drills {
   private Drills() {}
 
   public static void main(String[] arguments) throws Exception {
-    try (TemporaryHsm hsm = new TemporaryHsm()) {
+    try (TemporaryHsm hsm = new TemporaryHsm("--hsms=1", "--as-aws=false", "--fail-on=never")) {
       Drill.Program sign = signer();
       for (Drill drill : Drill.values()) {
         show(hsm, drill, sign);

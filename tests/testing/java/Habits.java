@@ -42,7 +42,7 @@ public final class Habits {
 
   public static void main(String[] names) throws Exception {
     for (String name : names) {
-      try (TemporaryHsm hsm = new TemporaryHsm()) {
+      try (TemporaryHsm hsm = new TemporaryHsm("--fail-on", "never")) {
         Habits.class.getDeclaredMethod(name).invoke(new Habits(hsm));
         System.out.println("=== " + name + "\n" + hsm.report());
       }

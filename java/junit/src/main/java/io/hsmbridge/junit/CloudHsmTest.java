@@ -90,7 +90,8 @@ public @interface CloudHsmTest {
   /**
    * The number of HSMs.
    *
-   * @return 1 to 28. The default is the twin's number, or two without a twin.
+   * @return 1 to 28. The default is the twin's number. Without a twin, it is two in the strict
+   *     mode, and otherwise one.
    */
   int hsms() default 0;
 
