@@ -199,6 +199,11 @@ class _Server:
         home = clusters.homes.folder(identifier)
         set_strictness(home, strictness)
 
+        # The daemon began with the first HSM, and would notice the others only after the test has dialled them.
+        with clusters.homes.changes():
+            clusters.daemons.release(home)
+        clusters.run_due_tasks(now)
+
         return {
             "cluster": identifier,
             "home": str(home),

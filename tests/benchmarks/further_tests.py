@@ -93,7 +93,7 @@ def _prepare_junit(setup: Setup, keys: int) -> Turn:
 
 
 def _prepare_signature(setup: Setup) -> Turn:
-    return _batches(setup, _java(setup, "Signatures"), setup.new_folder(), _WARM_UP_SIGNATURES)
+    return _batches(setup, [*_java(setup, "Signatures"), "--as-aws=false"], setup.new_folder(), _WARM_UP_SIGNATURES)
 
 
 def further_test(way: str, keys: int = 0, *, strict: bool = False) -> Task:

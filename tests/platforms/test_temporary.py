@@ -180,7 +180,7 @@ def test_a_drill_calls_the_program_and_the_end_of_the_input_writes_the_report(fo
 def test_aws_serves_a_cluster_from_its_own_process_and_deletes_it(folder):
     with temporary("--aws") as client:
         url = client.ask("url")["url"]
-        deleted = client.ask("cluster")
+        deleted = client.ask("cluster", "--hsms=1")
         with log_in(deleted) as session:
             assert session.random(1)
 

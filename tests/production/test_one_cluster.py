@@ -13,7 +13,7 @@ from support.cli.command import answer, run
 @pytest.fixture
 def clusters(home, tmp_path):
     """The identifiers of two clusters. Each has its own finding, and AWS's API has a third."""
-    create_home(tmp_path / "second", admin_password=b"a password")
+    create_home(tmp_path / "second", admin_password=b"a password", user="alice", password=b"a password")
     second = cluster_identifier(tmp_path / "second")
     (home / CLUSTERS).mkdir()
     (tmp_path / "second").rename(home / CLUSTERS / second)

@@ -107,7 +107,7 @@ def test_the_container_has_each_option_with_its_variable():
 
     assert container_options() != []
     for option, variable, _ in container_options():
-        assert re.search(rf"\b{variable.strip('`')}\b", options[name_in(option)].help)
+        assert re.search(rf"\b{variable.strip('`').removesuffix('=false')}\b", options[name_in(option)].help)
 
 
 def test_init_has_each_option_that_is_not_only_for_the_container():

@@ -1,5 +1,7 @@
 """A temporary HSM or AWS of Python is strict, and raises its findings when it is closed."""
 
+import socket
+
 import pytest
 from botocore.exceptions import ClientError
 
@@ -69,6 +71,18 @@ def test_a_script_that_never_waits_fails_the_check_and_the_close():
         aws.reset()
         with pytest.raises(AssertionError, match="cluster-at-once"):
             aws.close()
+
+
+@pytest.mark.programs
+def test_both_hsms_of_an_active_cluster_listen_at_once():
+    with AwsEndpoint() as aws:
+        api = aws.client("cloudhsmv2")
+        aws.active_cluster()
+        (cluster,) = api.describe_clusters()["Clusters"]
+
+        assert len(cluster["Hsms"]) == 2
+        for hsm in cluster["Hsms"]:
+            socket.create_connection((hsm["EniIp"], 2223)).close()
 
 
 @pytest.mark.programs

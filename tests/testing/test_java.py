@@ -193,7 +193,7 @@ def test_a_finding_fails_lenient_junit_4_at_the_close_and_testng_at_the_call(mac
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
     assert "Tests run: 3,  Failures: 1" in ran.stdout, ran
     assert "signsForTheBrowser(ReceiptsTest)\njava.lang.AssertionError: This would fail in production" in ran.stdout
-    assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363\n")
+    assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363: ")
     assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]

@@ -26,7 +26,7 @@ public final class ManyTests {
 
   public static void main(String[] names) throws Exception {
     for (String name : names) {
-      try (TemporaryHsm hsm = new TemporaryHsm("--fail-on", "never")) {
+      try (TemporaryHsm hsm = new TemporaryHsm("--as-aws=false", "--fail-on=never")) {
         SecretKey key = KeyGenerator.getInstance("AES", hsm.provider()).generateKey();
         keys().setKeyEntry("data", key, null, null);
         long passed = run(Class.forName("ManyTests$" + name));

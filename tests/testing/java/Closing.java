@@ -31,7 +31,7 @@ public final class Closing {
     show("asserted", Closing::loseIvAndAssert);
 
     showAws("aws");
-    showAws("aws accepted", "--accept", "ecdsa-p1363=Only in tests");
+    showAws("aws accepted", "--accept", "ecdsa-p1363=Only in tests", "--accept", "second-provider=One for each AWS");
   }
 
   private static void show(String name, Work work, String... options) throws Exception {
