@@ -200,7 +200,7 @@ class _Server:
         set_strictness(home, strictness)
 
         # The daemon began with the first HSM, and would notice the others only after the test has dialled them.
-        with clusters.homes.changes():
+        if clusters.daemons is not None:
             clusters.daemons.release(home)
         clusters.run_due_tasks(now)
 

@@ -99,6 +99,10 @@ def test_a_cluster_is_there_in_one_call(aws_endpoint):
     made = ["hsmbridge", "key", "generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32"]
     subprocess.run(made, env=os.environ | cluster.variables, check=True)
 
+    # One HSM gives the report a need, which has this test as its place.
+    cluster = aws_endpoint.active_cluster(as_aws=False)
+    subprocess.run(made, env=os.environ | cluster.variables, check=True)
+
 
 def test_only_the_endpoint_bypasses_the_proxy(aws_endpoint, monkeypatch):
     assert os.environ["no_proxy"] == os.environ["NO_PROXY"] == "intranet,127.0.0.1"

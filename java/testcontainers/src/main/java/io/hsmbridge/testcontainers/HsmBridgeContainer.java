@@ -136,8 +136,8 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   }
 
   /**
-   * Makes a volume strict that was created without the strict mode. A new cluster is strict
-   * anyway, unless you call {@code withEnv("HSMBRIDGE_AS_AWS", "false")}.
+   * Makes a volume strict that was created without the strict mode. A new cluster is strict anyway,
+   * unless you call {@code withEnv("HSMBRIDGE_AS_AWS", "false")}.
    *
    * @return this container
    */
