@@ -36,7 +36,6 @@ _NOT_IN_PROTOCOL = {
     "token",
     "is_restarting",
     "user_name",
-    "withdraw_kept_login",
 }
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""
 

@@ -51,7 +51,6 @@ class ForwardingSession(Session, ABC):
     record_refusal = forward(Session.record_refusal)
     record_failure = forward(Session.record_failure)
     record_clue = forward(Session.record_clue)
-    withdraw_kept_login = forward(Session.withdraw_kept_login)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)
     hsms = forward(Session.hsms)

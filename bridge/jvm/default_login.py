@@ -6,9 +6,10 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 
+import jpype
+
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Session
-from bridge.engine.operations.program_requests import KEPT_LOGIN
 
 _BEFORE_LOGIN = (
     "info",
@@ -27,6 +28,7 @@ class DefaultLogin:
     """Logs a session in before its first request that needs a login.
 
     An earlier login would get in the way of a program that logs in itself, or sets its credentials at run time.
+    The lent login stands for ``HSM_USER``, so the provider then refuses ``login`` and ``logout``.
     """
 
     def __init__(self, home: Path, log_in: Callable[[Session], bool], *, is_reported: bool = False) -> None:
@@ -34,12 +36,12 @@ class DefaultLogin:
 
         Args:
             log_in: returns whether it has succeeded.
-            is_reported: the report gets a note, unless the program logs in itself later.
+            is_reported: the report gets a note.
         """
         self._home = home
         self._log_in = log_in
         self._is_reported = is_reported
-        self._has_note = False
+        self._has_lent = False
         self._is_offered = True
         self._sessions: set[Session] = set()
         self._lock = threading.Lock()
@@ -50,19 +52,16 @@ class DefaultLogin:
             if method == "close":
                 self._sessions.discard(context.session)
             elif method in ("login", "logout"):
-                if method == "login":
-                    self._withdraw_note(context)
-                self._give_way(method, context.session)
+                self._give_way(context.session)
             elif method not in _BEFORE_LOGIN and context.session not in self._sessions:
                 self._offer(context)
 
-    def _give_way(self, method: str, session: Session) -> None:
-        """Leave the logins to a program that makes or ends one itself."""
+    def _give_way(self, session: Session) -> None:
+        """Leave the logins to a program that makes or ends one itself, or has set system credentials."""
         self._is_offered = False
         if session in self._sessions:
             self._sessions.remove(session)
-            if method == "login":
-                session.logout()
+            session.logout()
 
     def _offer(self, context: RequestContext) -> None:
         if self._is_offered and self._home.samefile(context.home):
@@ -70,15 +69,14 @@ class DefaultLogin:
             self._is_offered = self._log_in(context.session)
             if self._is_offered:
                 self._sessions.add(context.session)
-                self._record_note(context.session)
+                self._note_loan(context.session)
 
-    def _record_note(self, session: Session) -> None:
+    def _note_loan(self, session: Session) -> None:
+        if self._has_lent:
+            return
+
+        self._has_lent = True
+        jpype.JClass("io.hsmbridge.launcher.HostedProvider").noteLentLogin()
         # At once, not at the end: a service may be killed, or still run when somebody asks for the report.
-        if self._is_reported and not self._has_note:
-            session.record_finding(KEPT_LOGIN)
-            self._has_note = True
-
-    def _withdraw_note(self, context: RequestContext) -> None:
-        if self._has_note and self._home.samefile(context.home):
-            context.session.withdraw_kept_login()
-            self._has_note = False
+        if self._is_reported:
+            session.record_finding("kept-login")

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bridge.contract.failed_calls import record_if_finding
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.findings.fallbacks import Work, fingerprint
+from bridge.engine.findings.ivs import UNREAD_IV
 from bridge.engine.findings.rules.refusals import CALLERS_IV
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import MAX_DATA_BYTES
@@ -56,6 +57,7 @@ class Ciphering:
     """An active encryption or decryption. Computing a result changes nothing; only :meth:`commit_part` advances."""
 
     has_parts = False
+    drops_iv = False  # whether the caller cannot read the IV that the HSM has made
 
     def __init__(
         self,
@@ -123,7 +125,12 @@ class Ciphering:
         rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
-        return bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
+
+        result = bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
+        # SunPKCS11 encrypts nothing to cancel an operation.
+        if self.drops_iv and isinstance(self._parameter, Gcm) and (rest or self._parameter.aad):
+            self._session.record_finding(UNREAD_IV.name, "SunPKCS11 cannot read it")
+        return result
 
     def check_size(self, data: bytes) -> None:
         """Refuse or record more data in one call than AWS's library is known to accept."""

@@ -140,6 +140,13 @@ class Operations(Calls):
         """End an operation after an error in the native module."""
         self._state(session).operations.pop(name, None)
 
+    @operation(quick=True, name="dropsIv")
+    def note_dropped_iv(self, session: int) -> None:
+        """Note that the caller of the encryption that has just begun cannot read the HSM's IV."""
+        running = self._state(session).operations.get("encrypt")
+        if isinstance(running, Ciphering):
+            running.drops_iv = True
+
     @operation(quick=True, name="tooLong")
     def record_long_data(self, session: int, name: str, beginning: bytes) -> None:
         """Record what AWS does with data that the module is about to refuse, because they fit into no message."""

@@ -14,7 +14,7 @@ from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
-from bridge.engine.findings.rules.ways import way_of
+from bridge.engine.findings.rules.ways import Way, way_of
 from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
 
 REPEATS = 20
@@ -28,23 +28,6 @@ CACHED_KEYS = 500
 
 _REPLACED_PER_GROWTH = 10
 """A bounded cache replaces many more keys than it adds. It adds a few if threads fill it at the same time."""
-
-_LIBRARIES = (
-    "com.amazonaws.",
-    "com.auth0.",
-    "com.google.crypto.",
-    "com.nimbusds.",
-    "io.jsonwebtoken.",
-    "io.netty.",
-    "io.smallrye.",
-    "org.apache.",
-    "org.bouncycastle.",
-    "org.jose4j.",
-    "org.opensaml.",
-    "org.springframework.",
-    "software.amazon.",
-)
-"""A team cannot keep these from reading the attributes of a key."""
 
 SECTIONS = ("refused", "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
 """The keys of the report's JSON. Lost data are in ``habits``, as docs/reference/report.md says."""
@@ -170,7 +153,7 @@ def _conclusions(observations: Mapping[Observation, int]) -> Iterator[tuple[Obse
         done = seen[Outcome.DONE] + seen[Outcome.ASKED] - seen[Outcome.IV_READ] - max(0, withdrawn - handled)
         done -= seen[Outcome.STORED]
         if subject.name == PARAMETERS:
-            replaceable = min(done, seen[Outcome.WENT_ON])
+            replaceable = min(done, seen[Outcome.WENT_ON]) if way_of(subject.place) is Way.LIBRARY else 0
             yield subject._replace(detail=REPLACEABLE), replaceable
             yield subject, done - replaceable
         elif (subject.name, subject.detail) in probed:
@@ -213,8 +196,8 @@ def _ruling(conclusion: Observation, declared: str, *, is_seen_refused: bool) ->
     if conclusion.outcome == Outcome.REFUSED and rule.effect is not Effect.LIMIT:
         # The team has chosen the type and mode, while a setting of production may differ from the test's.
         return _CERTAIN_REFUSAL if conclusion.detail == FORBIDDEN else _POSSIBLE_REFUSAL
-    if rule.name == "attributes-for-each-operation" and conclusion.place.startswith(_LIBRARIES):
-        return _RULINGS[Effect.TELL]
+    if rule.name == "attributes-for-each-operation" and way_of(conclusion.place) is Way.LIBRARY:
+        return _RULINGS[Effect.TELL]  # a team cannot keep a library from reading them
     if rule.name == "certificate-rate" and (conclusion.detail, conclusion.outcome) == (RETRIED_READ, Outcome.DONE):
         # SunPKCS11 exceeds the rate whenever it loads a keystore. Reading for each operation is a habit.
         return _RULINGS[Effect.TELL]

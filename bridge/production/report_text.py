@@ -31,8 +31,8 @@ def lines(
 ) -> Iterator[str]:
     """Return the report as lines of text.
 
-    Unless ``verbose``, a pass with three notes has at most fourteen, apart from calls that failed or were refused, and
-    accepted findings.
+    Unless ``verbose``, a pass with three notes has at most fourteen, apart from calls that failed or were refused,
+    accepted findings, and the line that qualifies the verdict.
 
     Args:
         explained: the findings whose remedy the reader has seen in a failed test.

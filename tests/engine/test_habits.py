@@ -14,7 +14,7 @@ from bridge.engine.findings.observations import NO_COUNTS, Observation, PendingC
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
 from bridge.production.judge import CACHED_KEYS, REPEATS, SESSION_KEYS, judge
-from bridge.store.home.stored_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.engine.samples import ZERO_PAD, new_aes
 from support.users import log_in
 
@@ -256,15 +256,6 @@ def test_a_cache_without_a_bound_is_a_leak(cluster):
 def test_token_keys_are_no_pile(cluster):
     pile(client(cluster), SESSION_KEYS, TOKEN=True)
     assert PILE not in habits(cluster)
-
-
-def test_a_note_that_was_cleared_is_not_withdrawn_again(cluster):
-    session = client(cluster)
-    session.record_finding("kept-login")
-    clear_uses(cluster.home)
-    session.withdraw_kept_login()
-    session.record_finding("kept-login")
-    assert habits(cluster) == {"kept-login"}
 
 
 @pytest.mark.soak

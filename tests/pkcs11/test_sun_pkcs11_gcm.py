@@ -45,9 +45,19 @@ def test_the_finding_is_about_the_iv(encrypt):
     assert "pkcs11-mechanisms" in finding["source"]
 
 
-def test_with_an_iv_of_zeros_the_data_are_lost(encrypt):
-    output, _ = encrypt("zeros")
-    assert output == "decryption has failed"
+@pytest.mark.parametrize("way", ["zeros", "zeros and only AAD"])
+def test_with_an_iv_of_zeros_the_data_are_lost(encrypt, way):
+    output, report = encrypt(way)
+    assert (output, report["verdict"]) == ("decryption has failed", "fails")
+
+    (finding,) = report["habits"]
+    assert (finding["row"], finding["details"]) == ("gcm-iv-not-read", ["SunPKCS11 cannot read it"])
+    assert "Encrypt with CloudHSM's JCE provider" in finding["remedy"]
+
+
+def test_an_encryption_that_is_cancelled_loses_nothing(encrypt):
+    output, report = encrypt("jce after a cancel")
+    assert (output, report["verdict"]) == ("an order", "passes")
 
 
 def test_the_jce_provider_encrypts_what_sun_pkcs11_decrypts(encrypt):

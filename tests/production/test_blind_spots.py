@@ -142,7 +142,7 @@ def test_failures_are_listed_under_any_verdict_and_change_none(others, verdict, 
 
 
 @pytest.mark.parametrize(
-    ("name", "outcome", "shown"), [("key-usage", Outcome.REFUSED, 7), ("key-in-other-provider", "", 7), ("hkdf", "", 3)]
+    ("name", "outcome", "shown"), [("key-usage", Outcome.REFUSED, 7), ("unregistered-provider", "", 7), ("hkdf", "", 3)]
 )
 def test_a_finding_about_failed_calls_shows_each_of_their_lines(name, outcome, shown):
     report = report_of({Observation(name, "", f"A.b(A.java:{line})", outcome): 1 for line in range(7)})

@@ -10,6 +10,8 @@ from bridge.production.judge import REPEATS, judge
 from bridge.production.report import report_of
 from bridge.production.report_text import lines
 
+IN_LIBRARY = "io.vendor.tokens.Signer.sign(Signer.java:5), called from main(App.java:9)"
+
 
 def seen(name, detail="", place="", **counts):
     """Return a signature, and the outcomes of a finding."""
@@ -34,13 +36,16 @@ def seen(name, detail="", place="", **counts):
         (seen("ecdsa-p1363", ASKED=1), "fails", "refused"),
         (seen("ecdsa-p1363", ASKED=1, WENT_ON=1), "may-fail", "may-be-refused"),
         (seen("ecdsa-p1363", ASKED=1, WENT_ON=1, DONE=1), "fails", "refused"),
-        (seen("algorithm-parameters", ASKED=2, WENT_ON=2), "passes", "notes"),
-        (seen("algorithm-parameters", ASKED=2, WENT_ON=1), "may-fail", "may-be-refused notes"),
+        (seen("algorithm-parameters", "", IN_LIBRARY, ASKED=2, WENT_ON=2), "passes", "notes"),
+        (seen("algorithm-parameters", "", IN_LIBRARY, ASKED=2, WENT_ON=1), "may-fail", "may-be-refused notes"),
+        (seen("algorithm-parameters", "", "App.a(App.java:1)", ASKED=2, WENT_ON=2), "may-fail", "may-be-refused"),
         (seen("gcm-iv-not-read", DONE=3, IV_READ=3), "passes", ""),
         (seen("gcm-iv-not-read", DONE=3, WITHDRAWN=3), "passes", ""),
         (seen("gcm-iv-not-read", DONE=3, IV_READ=2), "fails", "habits"),
         (seen("attributes-for-each-operation", "", "shop.Tokens", REPEATED=REPEATS), "may-fail", "habits"),
-        (seen("attributes-for-each-operation", "", "com.nimbusds.jose.A", REPEATED=REPEATS), "passes", "notes"),
+        (seen("attributes-for-each-operation", "", "org.apache.A.b()", REPEATED=REPEATS), "may-fail", "habits"),
+        (seen("attributes-for-each-operation", "", IN_LIBRARY, REPEATED=REPEATS), "passes", "notes"),
+        (seen("provider-by-key-ec", DONE=1), "may-fail", "may-be-refused"),
         (seen("gcm-iv-not-read", HAS_NO_IV, DONE=3), "passes", "notes"),
         (seen("gcm-iv-not-read", HAS_NO_IV, DONE=3, IV_READ=1), "fails", "habits"),
         (seen("lost-observations", DONE=1), "may-fail", "not-recorded"),

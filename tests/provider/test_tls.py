@@ -1,5 +1,6 @@
 """TLS 1.2 and 1.3 with RSA and EC keys in the HSM: between Java sockets and with openssl, both sides certified."""
 
+import re
 import select
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -13,15 +14,19 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 
 from bridge.engine import Attribute, MechanismType, Session
+from bridge.engine.findings.rules.keystore import IN_TLS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm.jdk import release
+from bridge.production.judge import FailOn, Finding, judge
 from bridge.store import open_home
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from provider.accounts import daemon_if_needed
 from provider.certificates import authority, issue
 from support.engine.samples import P256, Template, software_rsa
 from support.jdk_choice import jdks
 from support.jvm.runner import Runner, environment_of
 from support.server.daemon import short_home
-from support.transport import java_command
+from support.transport import java_command, security_properties
 from support.users import log_in
 from support.waiting import PATIENCE
 
@@ -32,10 +37,11 @@ PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 
 @dataclass(frozen=True)
 class Program:
-    """The program Tls, taking commands, and the folder of certificates."""
+    """The program Tls, taking commands, the folder of certificates, and the HSM's home."""
 
     process: subprocess.Popen[str]
     folder: Path
+    home: Path
 
     def send(self, *words: str) -> None:
         assert self.process.stdin is not None
@@ -54,6 +60,12 @@ class Program:
         self.send(*words)
         return self.line()
 
+    def findings_of_talk(self, protocol: str, server: str, client: str) -> list[Finding]:
+        """Return the findings of one connection that would fail a test."""
+        clear_uses(self.home)
+        assert self.ask("talk", protocol, server, client) == f"hello {protocol} CN={server} | {protocol} CN={client}"
+        return judge(read_uses(self.home)).failing(FailOn.MAY_FAIL)
+
 
 @pytest.fixture(scope="module", params=jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
 def program(
@@ -65,7 +77,9 @@ def program(
 
 
 @contextmanager
-def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *place: str) -> Iterator[Program]:
+def run_program(
+    jdk: Path, pristine_home: Path, classes: Path, folder: Path, *place: str, options: Sequence[str] = ()
+) -> Iterator[Program]:
     """Run the program, with CloudHSM as the last provider unless a place is given."""
     certify_in_software(folder, ["RSA-peer", "EC-peer"])
     with short_home(pristine_home) as home, closing(open_home(home)) as hsm, daemon_if_needed(home):
@@ -73,8 +87,8 @@ def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *pl
         if not place:
             certify(log_in(hsm, "alice"), folder, ["RSA-client"])
         runner = Runner(jdk, environment_of(home, jdk))
-        process = start(runner, "-cp", str(classes), "Tls", str(folder), *place)
-        yield Program(process, folder)
+        process = start(runner, "-cp", str(classes), *options, "Tls", str(folder), *place)
+        yield Program(process, folder, home)
         out, err = process.communicate(timeout=PATIENCE)
         assert process.returncode == 0, err
         assert out == ""
@@ -92,6 +106,32 @@ def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:
         stderr=subprocess.STDOUT,
         text=True,
     )
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("pair", [("EC-server", "RSA-peer"), ("RSA-peer", "EC-client")], ids=["server", "client"])
+def test_an_ec_key_may_fail_in_tls_too(program, protocol, pair):
+    (finding,) = program.findings_of_talk(protocol, *pair)
+
+    assert (finding["row"], finding["verdict"]) == ("provider-by-key-ec", "may-fail")
+    assert "jdk.security.provider.preferred" in finding["remedy"]
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_rsa_keys_are_no_finding(program, protocol):
+    assert program.findings_of_talk(protocol, "RSA-server", "RSA-client") == []
+
+
+@pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
+def test_the_remedy_for_ec_keys_works(jdk, pristine_home, classes, tmp_path):
+    name, value = re.findall("`(.*?)`", FINDINGS["provider-by-key-ec"].remedies[IN_TLS])
+    file = tmp_path / "java.security"
+    file.write_text(f"{security_properties(jdk).read_text()}{name}={value}\n")
+
+    with run_program(jdk, pristine_home, classes, tmp_path, options=[f"-Djava.security.properties={file}"]) as program:
+        for protocol in PROTOCOLS:
+            assert program.findings_of_talk(protocol, "EC-server", "EC-client") == []
+            assert program.findings_of_talk(protocol, "EC-peer", "EC-peer") == []
 
 
 def test_server_may_have_an_ed25519_key(program):

@@ -33,7 +33,6 @@ AnySession = Session | RemoteSession
 
 # Only the daemon calls these, for itself, for C programs or for Java.
 NOT_FOR_CLIENTS = {"admit", "check_use", "record_end", "enter", "is_restarting", "make_iv", "token", "user_name"}
-NOT_FOR_CLIENTS |= {"withdraw_kept_login"}
 
 
 def public_members(kind: type) -> dict[str, Any]:

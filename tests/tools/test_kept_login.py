@@ -136,7 +136,7 @@ def test_java_uses_it_and_says_so(kept, program):
     assert result == "null [of-alice]"
 
 
-@pytest.mark.parametrize("steps", ["prepare login", "properties", "random login"])
+@pytest.mark.parametrize("steps", ["prepare login", "properties", "random properties"])
 def test_a_program_that_logs_in_itself_keeps_its_user(kept, program, steps):
     output = kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, *steps.split(), quick=False)
 

@@ -54,14 +54,31 @@ def test_a_program_that_never_logs_in_gets_a_note_and_the_same_verdict(kept, hom
     assert report_of(home)["verdict"] == with_variables["verdict"]
     assert "kept-login" in Cli(home, {}).run("report").stdout
 
-    # Another program's late login withdraws only its own note.
-    kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, "random", "login", quick=False)
+
+@pytest.mark.parametrize("step", ["login", "logout"])
+def test_after_a_lent_login_the_provider_refuses_as_with_the_variables(kept, home, program, step):
+    output = kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, "random", step, quick=False, code=1)
+
+    assert "IllegalStateException: Explict login unavailable using system credentials." in output
+    assert "Call login before the first use" in output
+    assert {"kept-login", "login-beside-credentials"} <= notes_of(home)
+
+
+def test_credentials_that_come_too_late_leave_the_note(kept, home, program):
+    kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, "random", "properties", quick=False)
+
     assert "kept-login" in notes_of(home)
 
 
-@pytest.mark.parametrize("steps", ["random properties", "random logout login"])
-def test_a_program_that_logs_in_later_gets_no_note(kept, home, program, steps):
-    output = kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, *steps.split(), quick=False)
+def test_a_program_that_logs_in_before_it_needs_to_gets_no_note(kept, home, program):
+    kept.changed(BOB=BOB["HSM_PASSWORD"]).hosted("java", *program, "prepare", "login", "random", quick=False)
 
-    assert "gets the kept login" in output
     assert "kept-login" not in json.dumps(report_of(home))
+
+
+@pytest.mark.parametrize(("steps", "has_note"), [("use", True), ("use register use", True), ("register use", False)])
+def test_a_program_that_uses_the_lent_provider_gets_a_note(kept, home, program, steps, has_note):
+    kept.hosted("java", *program[:2], "Registration", *steps.split(), quick=False)
+
+    assert ("lent-provider" in notes_of(home)) is has_note
+    assert report_of(home)["verdict"] == "passes"

@@ -52,8 +52,8 @@ class Outcome(StrEnum):
     STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
     USED = "used"  # The HSM has worked with a key that the program had looked up.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
-    # The program has logged in after all, or a use has been counted again with its place. In counts that 0.5.0
-    # has stored, it also stands for a fallback or a read IV.
+    # A use has been counted again with its place. In counts that earlier releases have stored, it also stands for
+    # a late login, a fallback or a read IV.
     WITHDRAWN = "withdrawn"
 
     # The next three are about a call path that makes a request, such as a search. The detail names the path.

@@ -32,9 +32,6 @@ _ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, str], None]] = {
     Request.SETTLED_ENTRY: settle_entry,
 }
 
-KEPT_LOGIN = "kept-login"
-"""The finding for a program that works only because ``hsmbridge java`` has logged it in."""
-
 
 class ProgramRequests(Part):
     """These operations change nothing in the HSM, and need no login.
@@ -143,13 +140,3 @@ class ProgramRequests(Part):
             return
         with self._context.session.program as program:
             program.lookups.found(handle, place)
-
-    def withdraw_kept_login(self) -> None:
-        """Record that a program has logged in by itself, after it got the note :data:`KEPT_LOGIN`."""
-        observations = self._context.observations
-        noted = observation_of(KEPT_LOGIN, "", "", Outcome.DONE)
-        withdrawn = noted._replace(outcome=Outcome.WITHDRAWN)
-
-        # If the note was cleared meanwhile, this must not cancel a later program's.
-        if observations.counter(withdrawn)[0] < observations.counter(noted)[0]:
-            observations.add(withdrawn)

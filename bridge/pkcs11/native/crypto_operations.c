@@ -1,6 +1,8 @@
 /* Cryptoki's functions to encrypt, decrypt, digest, sign and verify, in one part or several. */
+#define _GNU_SOURCE /* dladdr */
 #include "structures.h"
 
+#include <dlfcn.h>
 #include <string.h>
 
 enum {
@@ -171,7 +173,20 @@ static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK
         return logged(transform(session, "last", operation, NULL, 0, target, room)); \
     }
 
-BEGINS(C_EncryptInit, "encrypt")
+/* SunPKCS11 passes a copy of the IV, and frees it unread. Other Java wrappers can read it, so ask for the library. */
+static bool is_in_sun_pkcs11(const void *address) {
+    Dl_info library;
+    return dladdr(address, &library) && library.dli_fname && strstr(library.dli_fname, "libj2pkcs11.");
+}
+
+CK_RV C_EncryptInit(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key) {
+    CK_RV rv = begin_operation(session, "encrypt", mechanism, key);
+    if (rv == CKR_OK && mechanism->mechanism == CKM_AES_GCM && is_in_sun_pkcs11(__builtin_return_address(0))) {
+        rv = send_call(begin_call(session, "dropsIv", 0));
+    }
+    return logged(rv);
+}
+
 TRANSFORMS(C_Encrypt, transform_whole, "encrypt")
 TRANSFORMS(C_EncryptUpdate, transform_part, "encrypt")
 ENDS(C_EncryptFinal, "encrypt")

@@ -23,23 +23,31 @@ public class GcmOfSunPkcs11 {
 
     Cipher cipher = Cipher.getInstance(GCM, sun);
     Key encrypting = key;
-    if (args[2].equals("jce")) {
+    if (args[2].endsWith("after a cancel")) {
+      cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, new byte[12]));
+      cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, new byte[12]));
+    }
+    if (args[2].startsWith("jce")) {
       Provider jce = new CloudHsmProvider();
       KeyStore ofJce = KeyStore.getInstance("CloudHSM", jce);
       ofJce.load(null, null);
       cipher = Cipher.getInstance(GCM, jce);
       encrypting = ofJce.getKey("orders", null);
     }
-    byte[] iv = args[2].equals("zeros") ? new byte[12] : "twelve bytes".getBytes();
+    byte[] iv = args[2].startsWith("zeros") ? new byte[12] : "twelve bytes".getBytes();
 
     String step = "init";
     try {
       cipher.init(Cipher.ENCRYPT_MODE, encrypting, new GCMParameterSpec(128, iv));
-      byte[] sealed = cipher.doFinal("an order".getBytes());
+      boolean hasOnlyAad = args[2].endsWith("only AAD");
+      byte[] aad = (hasOnlyAad ? "an order" : "").getBytes();
+      cipher.updateAAD(aad);
+      byte[] sealed = cipher.doFinal((hasOnlyAad ? "" : "an order").getBytes());
 
       step = "decryption";
       Cipher reader = Cipher.getInstance(GCM, sun);
       reader.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, cipher.getIV()));
+      reader.updateAAD(aad);
       System.out.println(new String(reader.doFinal(sealed)));
     } catch (GeneralSecurityException | ProviderException e) {
       System.out.println(step + " has failed");

@@ -72,6 +72,11 @@ RULES = (
         at_aws="the HSM uses an IV of its own, so nobody can decrypt the data",
         remedy="Store what `getIV()` returns after each `doFinal` or `wrap`",
         source=guide("java-lib-supported_5"),
+        by_way={
+            Way.PKCS11: "SunPKCS11 drops the HSM's IV. Encrypt with CloudHSM's JCE provider, and store what `getIV()` "
+            "returns after each `doFinal`"
+        },
+        pages={Way.PKCS11: guide("pkcs11-mechanisms")},
     ),
     FindingRule(
         name="shared-by-threads",

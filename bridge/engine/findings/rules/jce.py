@@ -264,9 +264,8 @@ RULES = (
     ),
     FindingRule(
         name="key-in-other-provider",
-        effect=Effect.TELL,
+        effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
-        brief="Another provider was given a key that stays in the HSM, and cannot use it",
         use="gives another provider a key that stays in the HSM",
         at_aws="that provider gets no bytes of the key, and cannot use it, as here",
         remedy="Pass the provider CloudHSM to `getInstance`, as in `Signature.getInstance(algorithm, provider)`",

@@ -55,7 +55,7 @@ ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-key
 ABOUT_PRIVATE_KEYS = frozenset({"certificate-storage-off", "key-without-certificate"})
 """The notes that come from listing a keystore, and mean nothing to a program that works only with secret keys."""
 
-ABOUT_FAILED_CALLS = frozenset({"key-in-other-provider", "missing-service"})
+ABOUT_FAILED_CALLS = frozenset({"missing-service", "unregistered-provider"})
 """The notes about calls that fail outside the provider, so that their places are in no list of failures."""
 
 MAY_EXPLAIN_FAILURES = ABOUT_FAILED_CALLS | {

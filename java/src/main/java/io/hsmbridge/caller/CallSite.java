@@ -62,11 +62,6 @@ public final class CallSite {
     return where().text(KeyOrigin.UNKNOWN);
   }
 
-  /** Returns whether the team has called a library, which has made the call. In doubt, false. */
-  public boolean isInLibrary() {
-    return where().isInLibrary();
-  }
-
   Place where() {
     if (place == null) {
       place = new Place(frames);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.crypto.CipherSpi;
@@ -40,6 +41,9 @@ public record KeyRead(
           MacSpi.class,
           KeyAgreementSpi.class,
           KeyStoreSpi.class);
+
+  private static final Set<String> STORING =
+      Set.of("engineSetKeyEntry", "engineSetEntry", "engineStore");
 
   private static final Pattern WITH_KEY =
       Pattern.compile("javax\\.crypto\\.(Cipher|Mac|KeyAgreement)|java\\.security\\.Signature.*");
@@ -82,6 +86,11 @@ public record KeyRead(
   }
 
   private static Optional<String> serviceOf(StackFrame frame) {
+    // A keystore needs a key's bytes only to store it. One that wraps ours may look at other times.
+    boolean isKeyStore = KeyStoreSpi.class.isAssignableFrom(frame.getDeclaringClass());
+    if (isKeyStore && !Frames.isOwn(frame) && !STORING.contains(frame.getMethodName())) {
+      return Optional.empty();
+    }
     return NEED_THE_KEY.stream()
         .filter(spi -> spi.isAssignableFrom(frame.getDeclaringClass()) && !Frames.isOfJca(frame))
         .map(spi -> spi.getSimpleName().replace("Spi", ""))

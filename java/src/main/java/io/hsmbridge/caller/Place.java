@@ -58,11 +58,6 @@ final class Place {
         || !Frames.isOwn(frame) && KeyManager.class.isAssignableFrom(type);
   }
 
-  /** Returns whether the team has called a library, which has made the call. In doubt, false. */
-  boolean isInLibrary() {
-    return hasTeam && ownIndex() > 0;
-  }
-
   /** Returns whether the stack is known to have no frame of the team. */
   boolean isAway(KeyOrigin origin) {
     if (hasTeam || !JdkTools.NAME.isEmpty()) {

@@ -34,6 +34,14 @@ public final class Connection {
       " They come from the environment, for example after loading env.sh. If the program logs in"
           + " itself, unset HSM_USER and HSM_PASSWORD before you start it.";
 
+  private static final String LOGIN_IS_LENT =
+      " The program has used the HSM without a login, so `hsmbridge java` has lent it the kept one,"
+          + " in place of HSM_USER and HSM_PASSWORD. Call login before the first use, or leave out"
+          + " this call.";
+
+  /** Like system credentials, it holds for all providers of the process. */
+  private static volatile boolean hasLentLogin;
+
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
   private final Approvals approvals = new Approvals(this);
@@ -56,6 +64,9 @@ public final class Connection {
 
   /** Null while nobody is logged in. */
   private volatile Login login;
+
+  /** The test in which the program has created a default provider with this connection. */
+  volatile long createdInTest = DefaultProviders.NEVER;
 
   private Connection(Locator.Result found, ClusterConfig cluster) {
     this.cluster = cluster;
@@ -374,14 +385,26 @@ public final class Connection {
 
     Login current = login;
     if (current != null && current.isBySystem() && !current.isProvisional()) {
-      throw Refusal.noted(
-          "login-beside-credentials",
+      throw besideCredentials(
           method,
-          new IllegalStateException(
-              "Explict login unavailable using system credentials."
-                  + (Credentials.comeFromVariables() ? UNSET_VARIABLES : "")
-                  + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN)));
+          (Credentials.comeFromVariables() ? UNSET_VARIABLES : "")
+              + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN));
     }
+    if (hasLentLogin) {
+      throw besideCredentials(method, LOGIN_IS_LENT);
+    }
+  }
+
+  private static IllegalStateException besideCredentials(String method, String advice) {
+    return Refusal.noted(
+        "login-beside-credentials",
+        method,
+        new IllegalStateException("Explict login unavailable using system credentials." + advice));
+  }
+
+  /** Notes that the host has lent the program a login, which stands for system credentials. */
+  public static void noteLentLogin() {
+    hasLentLogin = true;
   }
 
   public synchronized void login(Credentials credentials) throws LoginException {

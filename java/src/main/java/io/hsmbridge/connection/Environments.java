@@ -26,7 +26,19 @@ public final class Environments {
     return RestartEnvironment.orElse(usual());
   }
 
-  /** Returns the same without asking for a drill's restart, for the path of each signature. */
+  /** Returns whether {@link Environment#testNumber} tells the running test from the others. */
+  static boolean numbersTests() {
+    return PytestEnvironment.ifActive().isPresent() || current().judgesEachTest();
+  }
+
+  /** Returns whether a drill is starting the program anew, as if in another JVM. */
+  static boolean isRestart() {
+    return current() instanceof RestartEnvironment;
+  }
+
+  /**
+   * Returns {@link #current} without asking for a drill's restart, for the path of each signature.
+   */
   public static Environment usual() {
     return PytestEnvironment.ifActive().or(TestEnvironment::ifFound).orElse(ORDINARY);
   }

@@ -40,6 +40,9 @@ public final class JvmFindings {
     if (Security.getProviders()[0] == provider && !generatesForKeytool) {
       use.accept("cloudhsm-first", "");
     }
+    if (ReplaceableProvider.isOffered(provider)) {
+      use.accept("lent-provider", "");
+    }
     if (asService || getClass().getModule().isNamed() && !Locator.isHosted()) {
       use.accept("found-as-service", "");
     }

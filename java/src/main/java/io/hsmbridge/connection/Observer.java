@@ -191,6 +191,7 @@ public final class Observer {
 
   /** Notes a search with the handles that it found, whether the HSM or a cache has answered it. */
   public void searched(Object query, long[] found) {
+    DefaultProviders.used(connection);
     note("search", subjectOf(query, found));
   }
 
@@ -200,6 +201,7 @@ public final class Observer {
    * @param key what the program gets; null if there is none
    */
   public void lookedUp(Object query, long[] found, Key key) {
+    DefaultProviders.used(connection);
     CallSite site = CallSite.current();
     KeyOrigin.give(key, site);
 
@@ -227,6 +229,7 @@ public final class Observer {
 
   /** Notes a search for all keys. */
   public void listed() {
+    DefaultProviders.used(connection);
     note("search", NO_KEY);
   }
 
@@ -241,15 +244,29 @@ public final class Observer {
   }
 
   /** Notes that such a read has got null. */
-  public void readNoEncoding() {
+  public void readNoEncoding(long handle) {
     Optional<String> service = KeyRead.ofChosenProvider();
     if (service.isPresent()) {
-      noted("key-in-other-provider", service.get());
+      refused("key-in-other-provider", service.get(), workWith(handle, service.get()));
     } else if (CallSite.isCalledByProgram()) {
       connection.recordFinding("null-encoding", "");
     } else if (KeyRead.isByOthers()) {
       offer(Notice.clue("no-bytes"));
     }
+  }
+
+  /**
+   * Notes that a key has done the work of a service such as {@code Signature}. That handles another
+   * provider's failure with the same key and service.
+   */
+  public void workedWith(long handle, String service) {
+    if (!askedFamilies.isEmpty()) {
+      succeeded(workWith(handle, service));
+    }
+  }
+
+  private static Work workWith(long handle, String service) {
+    return Work.request(service, handle);
   }
 
   /** Notes that a keystore has got a key that only {@code store} will make persistent. */
@@ -270,11 +287,13 @@ public final class Observer {
 
   /** Notes that the program has a new session key. */
   public void madeSessionKey(long handle, CallSite site) {
+    DefaultProviders.used(connection);
     note("session-key", handle, site);
   }
 
   /** Notes where the program has made a persistent key, in case its label exists already. */
   public void madePersistentKey(long handle, CallSite site) {
+    DefaultProviders.used(connection);
     tell(engine -> engine.noteRequest("persistent-key", handle, 0, site.place()));
   }
 

@@ -16,6 +16,11 @@ public final class ReplaceableProvider {
     OFFERED.set(provider);
   }
 
+  /** Returns whether the host has registered a provider, and the program has not replaced it. */
+  static boolean isOffered(Provider provider) {
+    return OFFERED.get() == provider;
+  }
+
   /**
    * Removes the host's provider from the list; the constructor of the program's provider calls
    * this.

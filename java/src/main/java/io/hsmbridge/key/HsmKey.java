@@ -91,6 +91,15 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
     label = newLabel;
   }
 
+  /**
+   * Notes that the HSM has worked with the key. Only the provider calls this.
+   *
+   * @param service such as {@code Signature}
+   */
+  public final void noteWork(String service) {
+    connection.observer().workedWith(handle, service);
+  }
+
   @Override
   public final String getAlgorithm() {
     return algorithm;
@@ -135,7 +144,7 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
       return connection.engine().export(handle);
     } catch (HsmException e) {
       if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
-        connection.observer().readNoEncoding();
+        connection.observer().readNoEncoding(handle);
         return null;
       }
       throw failures().record("getEncoded", ExceptionMapping.unchecked(e));

@@ -62,7 +62,7 @@ public final class ProviderSelectionGuard {
     noteIfUnregistered(key, read.get());
 
     // AWS's keys do not refuse SunEC, which accepts one without reading its secret number.
-    if (key instanceof ECPrivateKey && read.get().isBySunEc()) {
+    if (key instanceof ECPrivateKey && read.get().isBySunEc() && !key.isDestroyed()) {
       key.connection.recordFinding("provider-by-key-ec", read.get().isForTls() ? "TLS" : "");
     }
 
@@ -105,7 +105,7 @@ public final class ProviderSelectionGuard {
         return;
       }
     }
-    key.connection.observer().noted("key-in-other-provider", read.serviceType());
+    key.connection.observer().noted("unregistered-provider", read.serviceType());
   }
 
   private static Optional<KeyRead> forbiddenRead(HsmKey key) {

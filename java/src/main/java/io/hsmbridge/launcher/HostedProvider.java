@@ -68,6 +68,11 @@ public final class HostedProvider {
     return new HostedProvider(provider, connection);
   }
 
+  /** Refuses the program's {@code login} and {@code logout}: the host has lent it a login. */
+  public static void noteLentLogin() {
+    Connection.noteLentLogin();
+  }
+
   public Provider provider() {
     return provider;
   }

@@ -130,7 +130,7 @@ abstract class HsmCipher extends DataCipher {
   final ByteBuffer apply(long mechanism, byte[] parameter, ByteBuffer data, ByteBuffer place) {
     Method method = isEncrypting() ? Method.ENCRYPT : Method.DECRYPT;
     Engine engine = connection.engine();
-    return key.use(
+    return key.work(
         handle -> engine.process(method, handle, mechanism, parameter, data, null, place));
   }
 
@@ -245,7 +245,7 @@ abstract class HsmCipher extends DataCipher {
       throw Refusal.during(KeyWrapper.unwrapRequest(work()), e);
     }
     start(own);
-    key = new KeyInUse(connection, newKey, Map.of());
+    key = new KeyInUse(connection, "Cipher", newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
 

@@ -236,7 +236,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
               "ECDH needs a private EC key, not " + SoftwareKeys.describe(newKey) + "."));
     }
     curve = curveOf(newKey);
-    key = new KeyInUse(connection, newKey, Map.of(Attributes.DERIVE, true));
+    key = new KeyInUse(connection, "KeyAgreement", newKey, Map.of(Attributes.DERIVE, true));
     sharedInfo = newSharedInfo;
     attributes = newAttributes == null ? null : new KeyAttributesMap(newAttributes);
   }
@@ -262,7 +262,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     }
 
     if (!(otherKey instanceof HsmKey)) {
-      KeyInUse.release(new KeyInUse(connection, otherKey, Map.of()));
+      KeyInUse.release(new KeyInUse(connection, "KeyAgreement", otherKey, Map.of()));
     }
     return otherKey.getEncoded();
   }

@@ -70,7 +70,7 @@ final class HsmMac extends MacSpi {
       engineReset();
       key = KeyInUse.release(key);
       requireKind(newKey);
-      key = new KeyInUse(connection, newKey, Map.of(Attributes.KEY_TYPE, keyType));
+      key = new KeyInUse(connection, "Mac", newKey, Map.of(Attributes.KEY_TYPE, keyType));
     } catch (Exception e) {
       failures.recordInit("init", e, newKey);
       throw e;

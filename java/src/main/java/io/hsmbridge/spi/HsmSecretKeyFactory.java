@@ -204,8 +204,10 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       Map<String, Object> template = AttributeTemplates.of(spec.getKeyAttributes());
       algorithm.complete(template);
       LongFunction<Long> derivation = spec.derivation(connection.engine(), template);
-      base = new KeyInUse(connection, spec.getBaseKey(), Map.of(Attributes.DERIVE, true));
-      return KeyObjects.ofSecret(connection, base.use(derivation), algorithm.standardName);
+      base =
+          new KeyInUse(
+              connection, "SecretKeyFactory", spec.getBaseKey(), Map.of(Attributes.DERIVE, true));
+      return KeyObjects.ofSecret(connection, base.work(derivation), algorithm.standardName);
     } catch (HsmException e) {
       throw ExceptionMapping.keySpec(e);
     } catch (InvalidAlgorithmParameterException e) {

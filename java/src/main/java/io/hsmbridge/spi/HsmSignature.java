@@ -122,7 +122,7 @@ class HsmSignature extends SignatureSpi {
     key = KeyInUse.release(key);
 
     requireKey(candidate);
-    KeyInUse next = new KeyInUse(connection, candidate, Map.of());
+    KeyInUse next = new KeyInUse(connection, "Signature", candidate, Map.of());
     try {
       requireAttributes(next);
       key = next;

@@ -3,6 +3,7 @@ package io.hsmbridge.spi;
 import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.caller.KeyOrigin;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
@@ -48,6 +49,9 @@ final class KeyInUse {
 
   private final Connection connection;
 
+  /** The type of the JCA object, such as {@code Signature}. */
+  private final String service;
+
   /** Null if the key is imported. */
   private final HsmKey own;
 
@@ -63,9 +67,10 @@ final class KeyInUse {
    * Starts to use a key; call {@link #release} afterwards. A software key is imported with the
    * attributes.
    */
-  KeyInUse(Connection connection, Key key, Map<String, Object> attributes)
+  KeyInUse(Connection connection, String service, Key key, Map<String, Object> attributes)
       throws InvalidKeyException {
     this.connection = connection;
+    this.service = service;
     KeyOrigin.workWith(key);
     openReference = connection.hasLimits() ? countAsOpen() : null;
 
@@ -143,10 +148,20 @@ final class KeyInUse {
     }
   }
 
+  /** Uses the key for the service's own work, such as encrypting. */
+  <T> T work(LongFunction<T> operation) {
+    DefaultProviders.used(connection);
+    T result = use(operation);
+    if (own != null) {
+      own.noteWork(service);
+    }
+    return result;
+  }
+
   /** Uses the key for the call that ends an operation. */
   <T> T finish(LongFunction<T> operation) {
     markFinished();
-    return use(operation);
+    return work(operation);
   }
 
   void markFinished() {

@@ -79,6 +79,7 @@ final class KeyStoreEntrySetter {
             new KeyStoreException("The " + key + " was made through another provider instance."));
       } else {
         setOwn(alias, own, chain);
+        own.noteWork("KeyStore");
       }
     } catch (HsmException e) {
       throw ExceptionMapping.keyStore(e);

@@ -49,8 +49,11 @@ record KeyWrapper(
     }
 
     try {
-      return key.finish(
-          handle -> connection.engine().wrap(handle, mechanism, parameter, wrapped.handle()));
+      byte[] result =
+          key.finish(
+              handle -> connection.engine().wrap(handle, mechanism, parameter, wrapped.handle()));
+      wrapped.noteWork("Cipher");
+      return result;
     } catch (HsmException e) {
       throw ExceptionMapping.wrap(e);
     }

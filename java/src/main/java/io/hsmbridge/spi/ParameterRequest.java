@@ -9,7 +9,7 @@ import java.security.spec.InvalidParameterSpecException;
 import java.util.Optional;
 
 /**
- * A library's request for this provider's {@code AlgorithmParameters}, which AWS's lacks.
+ * A request for this provider's {@code AlgorithmParameters}, which AWS's lacks.
  *
  * <p>The strict mode grants it, so a fallback never runs. What the provider can see is whether a
  * cipher needs the parameters. JCA hides their SPI, so the cipher asks them for this spec.
@@ -22,7 +22,7 @@ record ParameterRequest(Work work) implements AlgorithmParameterSpec {
     this(Work.request(TYPE, name + " " + place));
   }
 
-  /** Returns the request that parameters have come from, if a library has made one. */
+  /** Returns the request that parameters have come from, if the program has made one. */
   static Optional<ParameterRequest> of(AlgorithmParameters parameters) {
     if (!(parameters.getProvider() instanceof OwnProvider)) {
       return Optional.empty();

@@ -1,6 +1,5 @@
 package io.hsmbridge.spi;
 
-import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
@@ -182,19 +181,13 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     }
   }
 
-  /**
-   * Records a refusal, which any cipher of this algorithm can handle, or else a request. Only that
-   * of a library stays open: a team can change its own.
-   */
+  /** Records a refusal, which any cipher of this algorithm can handle, or else a request. */
   private void askForParameters(SoftwareParameters parameters, String place)
       throws NoSuchAlgorithmException {
     ask("getService", place);
 
-    Work work = Work.NONE;
-    if (CallSite.current().isInLibrary()) {
-      parameters.request = new ParameterRequest(requested, place);
-      work = parameters.request.work();
-    }
+    parameters.request = new ParameterRequest(requested, place);
+    Work work = parameters.request.work();
     connection.observer().found(finding, requested, place, work, ProviderService::noSuchAlgorithm);
   }
 

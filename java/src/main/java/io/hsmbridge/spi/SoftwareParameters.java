@@ -16,7 +16,7 @@ import java.security.spec.InvalidParameterSpecException;
  */
 final class SoftwareParameters extends AlgorithmParametersSpi {
 
-  /** Null unless a library has asked this provider for them. */
+  /** Null unless the program has asked this provider for them. */
   ParameterRequest request;
 
   private final AlgorithmParameters parameters;
