@@ -205,6 +205,7 @@ def test_a_finding_fails_lenient_junit_4_at_the_close_and_testng_at_the_call(mac
 
     del machine.environment["HSMBRIDGE_AS_AWS"]
     options = ("-d", str(tmp_path / "testng"), "-verbose", "2", "-testclass", "ReceiptsTest")
+    options += ("-configfailurepolicy", "continue")
     ran = java(machine, classpath, "org.testng.TestNG", *options)
     assert re.search(r"FAILED: \S*signsForTheBrowser\s+java.security.NoSuchAlgorithmException", ran.stdout), ran
     assert "Total tests run: 3, Passes: 2, Failures: 1, Skips: 0" in ran.stdout

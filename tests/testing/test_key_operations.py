@@ -16,7 +16,7 @@ def hsm(tmp_path):
     aes = {"key-type": "aes", "key-length-bytes": 32, "sign": True}
     keys = [{"attributes": {**aes, "label": label}, "key-info": owner} for label in ("orders", "cards", "tokens")]
     (tmp_path / "keys.json").write_text(json.dumps({"matched_keys": keys}))
-    with TemporaryHsm(twin=[tmp_path / "keys.json"], mode="fips") as temporary:
+    with TemporaryHsm(twin=[tmp_path / "keys.json"], mode="fips", as_aws=False, fail_on="never") as temporary:
         yield temporary
 
 
