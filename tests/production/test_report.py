@@ -138,12 +138,13 @@ def test_the_report_names_row_evidence_and_place(home):
     assert finding["source"].startswith("https://")
 
 
-def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
+def test_check_fails_for_each_finding_and_for_no_run_at_all(home):
     assert run(home, {}, "report", "--check").exit_code == 3
     run_program(home, ("hkdf",))
-    assert run(home, {}, "report", "--check").exit_code == 0
-    run_program(home, ("keytool-ec",))
     assert run(home, {}, "report", "--check").exit_code == 3
+    assert run(home, {}, "report", "--fail-on", "fails").exit_code == 0
+    run_program(home, ("keytool-ec",))
+    assert run(home, {}, "report", "--fail-on", "fails").exit_code == 3
     assert run(home, {}, "report", "--clear").stdout == ""
     verdict, reason = run(home, {}, "report").stdout.splitlines()
     assert verdict == f"hsmbridge: {VERDICTS['empty']}"
