@@ -56,7 +56,7 @@ PRODUCTION = (described(DATA), EC_SIGNER, aliases(data=DATA, signer=SIGNER))
 def process_of_aws():
     with pytest.MonkeyPatch.context() as environment:
         environment.setenv("HSMBRIDGE_SOURCE_PASSWORD", PASSWORD)
-        with AwsEndpoint() as endpoint:
+        with AwsEndpoint(fail_on="never") as endpoint:
             yield endpoint
 
 
