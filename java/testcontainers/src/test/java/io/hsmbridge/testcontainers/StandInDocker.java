@@ -57,6 +57,8 @@ final class StandInDocker {
   private Kind kind = Kind.MOVES_PORTS;
   private String gateway;
   private int apiPort = 40_000;
+  private String report = "";
+  private String lastCheck;
 
   private StandInDocker() {
     try {
@@ -100,6 +102,16 @@ final class StandInDocker {
     kind = chosen;
   }
 
+  /** Makes {@code report --check} print this and fail; it passes if this is empty. */
+  synchronized void failCheckWith(String json) {
+    report = json;
+  }
+
+  /** Returns the request that has last run {@code report --check}. */
+  synchronized String lastCheck() {
+    return lastCheck;
+  }
+
   synchronized int apiPort() {
     return apiPort;
   }
@@ -138,8 +150,8 @@ final class StandInDocker {
 
   private byte[] answer(String path, String request) {
     String[] words = path.split("/");
-    if (path.equals("/exec/login/start")) {
-      byte[] output = LOGIN.getBytes(UTF_8);
+    if (path.matches("/exec/\\w+/start")) {
+      byte[] output = (words[2].equals("login") ? LOGIN : report + "\n").getBytes(UTF_8);
       ByteBuffer frame = ByteBuffer.allocate(8 + output.length);
       return frame.putInt(1 << 24).putInt(output.length).put(output).array();
     }
@@ -156,9 +168,9 @@ final class StandInDocker {
               "{\"Created\": \"2020-01-01T00:00:00Z\", \"Architecture\": \"any\"}";
           case "containers json" -> describe(words[2]);
           case "containers logs" -> "";
-          // Of the HSM's commands, only that for resets cannot be started.
-          case "containers exec" -> request.contains("\"control\"") ? "" : "{\"Id\": \"login\"}";
-          case "exec json" -> "{\"ExitCode\": 0}";
+          case "containers exec" -> createExec(request);
+          case "exec json" ->
+              "{\"ExitCode\": %d}".formatted(words[2].equals("check") && !report.isEmpty() ? 3 : 0);
           case "networks connect" -> {
             boolean isLast = kind == Kind.KNOWS_PRIORITIES && request.contains("\"GwPriority\":-1");
             connect(words[2], isLast ? -1 : 0);
@@ -167,6 +179,18 @@ final class StandInDocker {
           default -> "{\"Name\": \"" + words[words.length - 1] + "\"}";
         };
     return json.getBytes(UTF_8);
+  }
+
+  /** Of the HSM's commands, only that for resets cannot be started. */
+  private String createExec(String request) {
+    if (request.contains("\"control\"")) {
+      return "";
+    }
+    if (request.contains("\"--check\"")) {
+      lastCheck = request;
+      return "{\"Id\": \"check\"}";
+    }
+    return request.contains("\"report\"") ? "{\"Id\": \"report\"}" : "{\"Id\": \"login\"}";
   }
 
   /** Returns the identifier of a new container. */
