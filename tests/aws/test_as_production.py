@@ -218,13 +218,13 @@ def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
     twin = [str(twin_in(tmp_path))]
     with pytest.raises(KeyboardInterrupt), patch.object(owner, name, side_effect=KeyboardInterrupt):
         make_ready(home, twin, hsms=2)
-    make_ready(home, twin, mode="FIPS", hsms=1)
+    make_ready(home, twin, mode="FIPS", hsms=3)
     (first,) = home.glob("clusters/*")
     login = read_login(first / "env.sh")
     with closing(Cluster(first)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "payments", login["HSM_PASSWORD"].encode())
-        assert len(cluster.all()) == 1
+        assert len(cluster.all()) == 3
         assert session.settings.mode == "fips"
         assert len(session.find({})) == 1
 

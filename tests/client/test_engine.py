@@ -127,15 +127,19 @@ def test_it_refuses_what_the_engine_of_aws_refuses(tree, cluster):
     ],
 )
 def test_it_generates_keys_in_the_hsm(tree, tmp_path, line):
-    before = private_keys(tree)
-    succeeds(tree, line)
-    keys = tree.cli("key list --filter attr.class=private-key --max-items 1000")["matched_keys"]
-    assert len(keys) > before  # ecparam of OpenSSL 3.0 generates one more, for the parameters
+    def references() -> set[str]:
+        keys = tree.cli("key list --filter attr.class=private-key --max-items 1000")["matched_keys"]
+        return {key["key-reference"] for key in keys}
 
-    # The file is the one that cloudhsm-cli writes for that key.
-    newest = max(key["key-reference"] for key in keys)
-    tree.cli(f"key generate-file --encoding reference-pem --path same.pem --filter key-reference={newest}")
-    assert succeeds(tree, "pkey -in key.pem -text -noout") == succeeds(tree, "pkey -in same.pem -text -noout")
+    def file_of(reference: str) -> str:
+        tree.cli(f"key generate-file --encoding reference-pem --path same.pem --filter key-reference={reference}")
+        return succeeds(tree, "pkey -in same.pem -text -noout")
+
+    before = references()
+    succeeds(tree, line)
+
+    # The file is the one that cloudhsm-cli writes. ecparam of OpenSSL 3.0 generates one more key, for the parameters.
+    assert succeeds(tree, "pkey -in key.pem -text -noout") in map(file_of, references() - before)
     (tmp_path / "data").write_text("text")
     succeeds(tree, "pkey -in key.pem -pubout -out public.pem")
     succeeds(tree, _SIGN)

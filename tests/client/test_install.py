@@ -109,8 +109,9 @@ def test_a_cluster_answers_as_soon_as_its_server_has_started_again(new_tree, tmp
         new_tree.use(server)
         server.run("--stop")
         server.start("--ready")
-        (address,) = new_tree.cluster("cli")["servers"]
-        socket.create_connection((address["hostname"], address["port"])).close()
+        first, second = new_tree.cluster("cli")["servers"]
+        for address in (first, second):
+            socket.create_connection((address["hostname"], address["port"])).close()
 
 
 def test_a_ca_may_be_there_first(tmp_path):

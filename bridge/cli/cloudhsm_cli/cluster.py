@@ -89,7 +89,10 @@ def anchors() -> dict[str, object]:
 def get_enforcement() -> dict[str, str]:
     """Show whether clients need a certificate.
 
-    `cluster` means yes, `none` no. No login is needed, unlike with AWS.
+    `cluster` means yes, `none` no. As with AWS, log in first, or set CLOUDHSM_ROLE and CLOUDHSM_PIN.
+
+    Example:
+      CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:... hsmbridge cluster mtls get-enforcement
     """
     with session_without_login() as session:
         if aws_login_role() is None:

@@ -43,7 +43,7 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
 
     The copy has the same attributes, owner, shares and quorum values, and a new reference. The key need not be
     extractable. You must own it, or be an admin, on both clusters. For the login to the destination, set
-    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge can reuse the source's login.
+    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN.
 
     No approvals are needed. But only an admin can replicate a trusted key or a key with quorum values, because an old
     copy could undo later restrictions.
@@ -56,7 +56,8 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
 
     Example:
       export HSMBRIDGE_CLUSTERS=cluster-1=/srv/hsm-1:cluster-2=/srv/hsm-2
-      hsmbridge key replicate --filter attr.label=signer attr.class=private-key \\
+      DESTINATION_CLOUDHSM_ROLE=crypto-user DESTINATION_CLOUDHSM_PIN=alice:... \\
+          hsmbridge key replicate --filter attr.label=signer attr.class=private-key \\
           --source-cluster-id cluster-1 --destination-cluster-id cluster-2
     """
     with _clone_sessions(source, destination, Role.CRYPTO_USER) as (origin, target):
@@ -74,8 +75,7 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
     """Copy a user to a clone of the cluster.
 
     The copy has the same password, second factor and approver's key. You must be an admin on both clusters. For the
-    login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge
-    can reuse the source's login.
+    login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN.
 
     Both clusters must be on one machine or daemon. With AWS and in the client tree, any two clusters with a common
     backup will do.
@@ -84,7 +84,8 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
 
     Example:
       export HSMBRIDGE_CLUSTERS=cluster-1=/srv/hsm-1:cluster-2=/srv/hsm-2
-      hsmbridge user replicate --username bob --role crypto-user \\
+      DESTINATION_CLOUDHSM_ROLE=admin DESTINATION_CLOUDHSM_PIN=admin:... \\
+          hsmbridge user replicate --username bob --role crypto-user \\
           --source-cluster-id cluster-1 --destination-cluster-id cluster-2
     """
     with _clone_sessions(source, destination, Role.ADMIN) as (origin, target):

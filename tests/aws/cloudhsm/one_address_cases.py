@@ -140,7 +140,7 @@ def test_a_clone_has_the_same_ca_and_its_own_port():
         clone = place.home.with_name("clone")
         cloned = run(place.home, {}, "cluster", "clone", clone)
         assert cloned.exit_code == 0, cloned.output
-        (hsm,) = devices(clone)
+        hsm, _ = devices(clone)
         place.add_alice()
 
         def has_alice(address: str) -> bool:

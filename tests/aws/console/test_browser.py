@@ -164,7 +164,7 @@ def test_long_report_and_key_fit_every_width(container, browser):
     page = browser.new_page()
     page.set_default_timeout(PATIENCE * 1000)
     page.goto(container.run("console").strip())
-    expect(page.get_by_text("Strict mode: off")).to_be_in_viewport()
+    expect(page.get_by_text("Strict mode: on")).to_be_in_viewport()
     page.get_by_role("link", name="Report").click()
     page.get_by_text("how many HSMs they take").click()
     page.get_by_label("Requests a second").fill("2000")

@@ -151,10 +151,10 @@ def test_report_covers_the_time_before_a_reset(control):
     assert collect(control.server.home) == uses
 
 
-@pytest.mark.parametrize("words", ["accept ecdsa-p1363=why", "check fails test"])
+@pytest.mark.parametrize("words", ["accept hkdf=why", "check fails test"])
 def test_requests_that_would_outlast_the_test_are_refused(control, words):
     with session_in(control.home, "alice") as session:
-        session.record_finding("ecdsa-p1363")
+        session.record_finding("hkdf")
     uses = collect(control.home)
 
     answer = control.request(words)
@@ -226,7 +226,7 @@ def test_killed_command_does_not_block_the_next(tmp_path):
 
 
 def test_cluster_without_hsms_cannot_be_reset(tmp_path):
-    with Container(tmp_path / "home", AWS_REGION=FIRST_REGION) as server, controlled(server) as control:
+    with Container(tmp_path / "home", "--hsms=1", AWS_REGION=FIRST_REGION) as server, controlled(server) as control:
         (hsm,) = control.clusters()[0]["Hsms"]
         control.cloudhsm.delete_hsm(ClusterId=control.cluster, HsmId=hsm["HsmId"])
         until(lambda: not control.clusters()[0]["Hsms"], "the HSM is deleted")

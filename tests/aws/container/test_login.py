@@ -96,7 +96,8 @@ def test_env_file_is_enough_for_the_cli_and_java(container, tmp_path):
 
 def test_powershell_lines_stand_alone_and_quote_their_values(container):
     printed = run(container.home, {}, "aws", "login", "--format", "PowerShell").stdout.splitlines()
-    assert all(re.fullmatch(r"\$env:\w+ = (\$null|'[^']*')", line) for line in printed)
+    statement = r"\$env:\w+ = (\$null|'[^']*')|if \(\$env:\w+ -eq '[^']*'\) \{ \$env:\w+ = \$null \}"
+    assert all(re.fullmatch(statement, line) for line in printed)
     assert {f"$env:{name} = '{value}'" for name, value in login_variables(container).items()} < set(printed)
 
 

@@ -9,7 +9,6 @@ import pytest
 
 from bridge.cli.commands.aws.login import FORMATS, Login
 from bridge.engine import ReturnCode
-from bridge.server.listeners import Address
 from support.engine.samples import refused
 from support.needs import needs
 
@@ -29,7 +28,7 @@ PRINT = "import json, os; print(json.dumps(os.environ['HSM_PASSWORD']))"
 
 
 def printed(form: str, password: str) -> list[str]:
-    login = Login({"HSM_PASSWORD": password}, Address("localhost", 2223), "", None)
+    login = Login({"HSM_PASSWORD": password}, "localhost", None, "", None)
     return list(FORMATS[form](login))
 
 

@@ -93,8 +93,8 @@ def files_in(folder: Path) -> dict[str, bytes]:
 
 
 def assert_complete(cli: Cli, command: str) -> None:
-    assert (cli.home / "as-aws").exists() == ("--as-aws" in command)
-    assert len(list(cli.home.rglob("hsms/*/hsm.db"))) == ("--as-aws" in command)
+    assert (cli.home / "as-aws").exists() == ("--as-aws=false" not in command)
+    assert len(list(cli.home.rglob("hsms/*/hsm.db"))) == ("--as-aws=false" not in command)
     if "--unactivated" in command:
         assert "was not activated yet" in cli.run("keys").stderr
         return
@@ -116,8 +116,8 @@ WITH_PROPERTIES = "init --keep-login --properties hsmbridge.properties"
 @pytest.mark.parametrize(
     ("command", "is_used", "pattern"),
     [
-        pytest.param("init --as-aws", False, RENAMES, id="strict"),
-        pytest.param("init --unactivated --as-aws", False, RENAMES, id="unactivated"),
+        pytest.param("init --as-aws=false", False, RENAMES, id="lenient"),
+        pytest.param("init --unactivated", False, RENAMES, id="unactivated"),
         pytest.param(WITH_PROPERTIES, False, RENAMES, id="properties"),
         pytest.param("init --keep-login", True, IN_A_USED_FOLDER, id="used-folder"),
         pytest.param("init --properties hsmbridge.properties", False, EVERY_STEP, marks=pytest.mark.soak),

@@ -96,7 +96,7 @@ def reason_of(outcome: Mapping[str, Any]) -> str:
     """Return a refusal's only line, from standard error or from cloudhsm-cli's JSON."""
     assert outcome["crash"] == ""
     assert outcome["code"] == 1, outcome
-    if outcome["stdout"]:
+    if outcome["stdout"] and not outcome["stdout"].endswith("\nfalse\n"):  # the dead end of `aws`
         assert outcome["stderr"] == ""
         return json.loads(outcome["stdout"])["data"]
 
