@@ -1,7 +1,9 @@
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.InvalidKeyException;
 import java.security.SecureRandom;
+import java.security.Security;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
@@ -10,6 +12,8 @@ import javax.crypto.spec.GCMParameterSpec;
 /** Creates a key that must stay in the HSM, tries to export it, and encrypts a record. */
 public final class Vault {
   public static void main(String[] args) throws Exception {
+    Security.addProvider(new CloudHsmProvider());
+
     KeyAttributesMap attributes = new KeyAttributesMap();
     attributes.put(KeyAttribute.LABEL, "vault");
     attributes.put(KeyAttribute.SIZE, 256);
