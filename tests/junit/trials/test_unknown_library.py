@@ -60,7 +60,6 @@ def clues_in(trace, section="In this test:"):
         ("readsBytesByReflection", "null-encoding", rf"{CODEC} via .*Vault\.publishByReflection, called from .*{OWN}"),
         ("readsBytesOnAnotherThread", "null-encoding", rf"{CODEC}, with a key from ClueCases\.key{OWN}"),
         ("letsTheJdkReadNumbers", "was asked for its bytes", rf".*Vault\.convert.*, called from .*{OWN}"),
-        ("choosesTheProviderEarly", "jdk.security.provider.preferred", rf".*Vault\.seal.*, called from .*{OWN}"),
         ("dropsARefusal", "its attribute ENCRYPT is false", rf".*Vault\.sealQuietly.*, called from .*{OWN}"),
         ("dropsARefusalOnAnotherThread", "has no certificate", rf".*Vault.*, with a key from .*withoutFile{OWN}"),
         ("loadsOnAnotherThread", "looked up, and not found", r"org\.acme\.vault\.Vault\.lambda.*, in a library"),
@@ -77,6 +76,14 @@ def test_a_failure_has_the_fact_with_the_teams_line(run, test, fact, place):
     assert fact in clues
     assert re.search(rf"(?m)^  Place: {place}$", clues), clues
     assert "payroll" not in clues
+
+
+def test_an_early_choice_of_the_provider_is_a_finding_with_the_teams_line(run):
+    (trace,) = run.traces["ClueCases.choosesTheProviderEarly"]
+    _, _, finding = trace.partition("(key-in-other-provider)")
+
+    assert "jdk.security.provider.preferred" in finding
+    assert re.search(rf"Place: .*Vault\.seal.*, called from .*{OWN}", finding), trace
 
 
 def test_the_failure_stays_the_librarys_own(run):
