@@ -62,6 +62,8 @@ def verdict(file):
         ([SIGNED, DOUBT], ["--fail-on", "fails"], 0),
         ([SIGNED, REFUSED], ["--fail-on", "fails"], 3),
         ([SIGNED, DOUBT], ["--fail-on", "may-fail"], 3),
+        ([SIGNED, DOUBT], ["--fail-on", "never"], 0),
+        ([], ["--fail-on", "never"], 3),
         ([SIGNED], ["--fail-on", "may-fail", "--rate", "900000"], 3),
         ([SIGNED], ["--fail-on", "may-fail", "--rate", "900000", "--accept", "too-few-hsms=Several clusters"], 0),
         ([SIGNED], ["--accept", "hkdf"], 1),

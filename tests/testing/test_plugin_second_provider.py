@@ -45,8 +45,7 @@ def test_creates_two(cloudhsm_provider):
 
 def test_only_a_test_with_two_providers_fails(machine, tmp_path):
     (tmp_path / "hsmbridge.properties").write_text("user.orders = test-password\nenvironment-login = orders\n")
-    options = ("--cloudhsm-properties=hsmbridge.properties", "--cloudhsm-fail-on=may-fail")
-    output = run(machine, tmp_path, TESTS, *options)
+    output = run(machine, tmp_path, TESTS, "--cloudhsm-properties=hsmbridge.properties")
 
     assert re.findall(r"^FAILED test_it.py::(\w+)", output, re.MULTILINE) == [
         "test_creates_and_uses",

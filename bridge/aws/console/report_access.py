@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from bridge.aws.console.page import Done, Visit
 from bridge.aws.core.errors import AwsError
-from bridge.production.collection import folders_of
+from bridge.production.collection import folders_of, folders_of_cluster
 from bridge.store.disk.errors import translate_errors
 from bridge.store.home.stored_counts import clear_uses
 
@@ -41,9 +41,7 @@ def scope_of(visit: Visit) -> Scope:
     cluster = visit.describe()
     visit.require_cluster(cluster["ClusterId"])
     folder = visit.homes.folder(cluster["ClusterId"])
-    if folder == home:  # the cluster of `hsmbridge init`, with the other clusters inside its folder
-        return Scope(cluster, home, [home])
-    return Scope(cluster, folder, folders_of(folder))
+    return Scope(cluster, folder, folders_of_cluster(folder))
 
 
 def _require_first_account(visit: Visit) -> None:

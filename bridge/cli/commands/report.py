@@ -39,7 +39,7 @@ WOULD_FAIL = 3
 
 _REPORT = "HSMBRIDGE_REPORT"
 
-_PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
+_PASSING = {"may-fail": ("passes",), "fails": ("passes", "may-fail"), "never": ("passes", "may-fail", "fails")}
 """The verdicts that pass, for each value of ``--fail-on``."""
 
 _EFFECT_IN_TABLE = {
@@ -74,9 +74,7 @@ _EFFECT_IN_TABLE = {
 )
 @click.option("--json", "as_json", is_flag=True, help="The same as --format json. The report is the value of `data`.")
 @click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} unless the verdict is passes.")
-@click.option(
-    "--fail-on", type=click.Choice(list(_PASSING)), help="Like --check; with fails, the verdict may-fail passes too."
-)
+@click.option("--fail-on", type=click.Choice(list(_PASSING)), help="Like --check, with the mildest verdict that fails.")
 @click.option("--accept", multiple=True, metavar="NAME=REASON", help="Leave a finding out of the verdict; repeatable.")
 @click.option("--expect", multiple=True, metavar="NAME=REASON", help="The same, only for calls that were refused.")
 @click.option("--clear", is_flag=True, help="Delete what was recorded, or the FILE; with --check, after judging it.")

@@ -12,9 +12,9 @@ ML_DSA_IN_TOOLS = (
 IN_TLS = "TLS"
 """The detail of ``provider-by-key-ec`` if the JDK's TLS has made the call."""
 
-_PREFER_FOR_TLS = (
-    "For TLS, use an RSA key, or set the security property `jdk.security.provider.preferred` to "
-    "`Signature.SHA256withECDSA:CloudHSM, Signature.SHA384withECDSA:CloudHSM, Signature.SHA512withECDSA:CloudHSM`"
+PREFER_FOR_TLS = (
+    "For TLS, use an RSA key. Or put `jdk.security.provider.preferred=Group.SHA2ECDSA:CloudHSM` into a file, and start "
+    "Java with `-Djava.security.properties=FILE`, in production too"
 )
 
 RULES = (
@@ -26,7 +26,7 @@ RULES = (
         at_aws="SunEC takes the key, and then fails. The JDK's TLS makes the same call, although AWS's guide "
         "mentions TLS with EC keys",
         remedy="Pass the provider to `getInstance`",
-        remedies={IN_TLS: _PREFER_FOR_TLS},
+        remedies={IN_TLS: PREFER_FOR_TLS},
         fact="java/EcdsaWithoutProvider.java",
         by_way={Way.JDK_TOOL: "Use a key that was made with `-keyalg RSA`"},
     ),

@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from bridge.engine.findings.rules.keystore import IN_TLS
+from bridge.engine.findings.rules.keystore import IN_TLS, PREFER_FOR_TLS
 from bridge.engine.findings.rules.rule import FindingRule
 from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
 
@@ -31,10 +31,6 @@ _KEEP_THE_KEYSTORE = (
     "The library copies or changes the keystore. Give it a `KeyManagerFactory` or an `SSLContext` that you have made "
     "from CloudHSM's keystore, or the key itself"
 )
-_PREFER_FOR_TLS = (
-    "For TLS, use an RSA key. Or put `jdk.security.provider.preferred=Group.SHA2ECDSA:CloudHSM` into a file, and start "
-    "Java with `-Djava.security.properties=FILE`, in production too"
-)
 _DATA_KEY = (
     "Keep the library's work on data out of the HSM: give it a data key in software, and let the HSM only encrypt and "
     "decrypt that key"
@@ -59,7 +55,7 @@ class LibraryRemedy(NamedTuple):
 
 LIBRARIES: Sequence[LibraryRemedy] = (
     # No library's option for a provider reaches the JDK's TLS.
-    LibraryRemedy(_ANY_LIBRARY, ("provider-by-key-ec",), _PREFER_FOR_TLS, "tls-with-an-ec-key", IN_TLS),
+    LibraryRemedy(_ANY_LIBRARY, ("provider-by-key-ec",), PREFER_FOR_TLS, "tls-with-an-ec-key", IN_TLS),
     LibraryRemedy(
         ("org.springframework.security.oauth2.jwt.",),
         _NO_BYTES,
@@ -153,7 +149,7 @@ LIBRARIES: Sequence[LibraryRemedy] = (
     LibraryRemedy(
         ("io.netty.handler.ssl.JdkDelegatingPrivateKeyMethod",),
         ("provider-by-key-ec",),
-        _PREFER_FOR_TLS,
+        PREFER_FOR_TLS,
         "tls-with-an-ec-key",
     ),
     LibraryRemedy(

@@ -70,7 +70,7 @@ MAY_EXPLAIN_FAILURES = ABOUT_FAILED_CALLS | {
 }
 """The notes about what goes wrong here as it does with AWS. A test that fails shows them."""
 
-ALWAYS_REFUSED_IF_STRICT = frozenset({"secret-usage", "unsupported-read", "standard-numbers"})
+ALWAYS_REFUSED_IF_STRICT = frozenset({"secret-usage", "unsupported-read"})
 """The rules that no test can accept in the strict mode: there, the PKCS#11 module lacks what they describe."""
 
 
