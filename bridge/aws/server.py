@@ -42,7 +42,7 @@ from bridge.aws.kms import Kms
 from bridge.aws.request_filter import RequestFilter, is_private
 from bridge.aws.state import open_state
 from bridge.engine import HsmError
-from bridge.engine.findings.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import SERVICE, folders_with_strictness, home_strictness, set_strictness
@@ -113,7 +113,12 @@ def create_services(home: Path, records: Records, trail: TrailFile, options: Opt
 
 
 def _is_realistic(home: Path, options: Options) -> bool:
-    return options.realistic or home_strictness(home / SERVICE) is Strictness.LIMITS
+    return options.realistic or _strictness(home) is Strictness.LIMITS
+
+
+def _strictness(home: Path) -> Strictness:
+    """Return the strict mode of the API. Like any program, the server can be stricter than its home."""
+    return home_strictness(home / SERVICE).or_stricter(strictness_from_env())
 
 
 def _daemons(options: Options) -> Daemons:
@@ -148,7 +153,7 @@ class Interfaces:
             faults.inject(service, operation)
 
         now = Clock(self._records).now
-        findings = Findings(self._observations, partial(home_strictness, folder), now, options.any_principal)
+        findings = Findings(self._observations, partial(_strictness, home), now, options.any_principal)
         identities = Identities(self._records, tests=options.test_credentials)
         api = Api(self.services, identities, now, self._trail.record, before_call, findings)
 
@@ -234,6 +239,7 @@ class _Server:
             asymmetric_key_stores=self._options.asymmetric_key_stores,
             test_credentials=self._options.test_credentials,
             foreground=self._options.foreground,
+            as_aws=strictness_from_env(),
             any_principal=self._options.any_principal,
             ready=self._options.ready,
         )

@@ -119,7 +119,7 @@ def _print_dead_end(arguments: Sequence[str]) -> None:
     from bridge.cli.commands.aws.command import aws
     from bridge.cli.commands.aws.dead_end import dead_end
 
-    for line in dead_end(words[1:], aws.commands):
+    for line in dead_end(words[1:], aws):
         click.echo(line)
 
 

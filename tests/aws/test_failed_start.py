@@ -32,6 +32,7 @@ def variables_after(printed: str, **variables: str) -> dict[str, str]:
         ("aws", "--lisen", "4566"),
         ("aws", "start"),
         ("aws", "logni"),
+        ("aws", "--services", "control"),
         ("aws", "--services", "kms,s3"),
         ("aws", "--ready", "--mode", "fipps"),
         ("aws", "--as-aws=ture"),

@@ -11,6 +11,7 @@ from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.cluster.identifiers import devices
 from bridge.store.disk.layout import home_strictness
 from support.aws.customer import Customer
+from support.aws.served import Served
 from support.cli.command import ADMIN, ALICE, Cli
 from support.cli.stock import PASSWORD
 
@@ -65,11 +66,12 @@ def test_mistyped_mode_creates_nothing(cli):
 
 def test_the_command_in_a_refusal_allows_the_call(cli):
     succeed(cli, "init")
-    message = cli.refused(REFUSED_BY_AWS, HSMBRIDGE_AS_AWS="false")
+    elsewhere = Cli(cli.home.with_name("other"), cli.environment)
+    message = elsewhere.refused(f"{REFUSED_BY_AWS} --home {cli.home}", HSMBRIDGE_AS_AWS="false")
     assert "Leave it out: a key is persistent" in message
 
     (remedy,) = re.findall("`hsmbridge (strict .*?)`", message)
-    assert succeed(cli, remedy).endswith(": off\n")
+    assert succeed(elsewhere, remedy).endswith(": off\n")
     cli.ok(REFUSED_BY_AWS)
     assert report(cli)["verdict"] == "fails"
 
@@ -95,8 +97,9 @@ def test_strict_covers_the_whole_home_or_one_cluster(cli):
 
 
 def test_cluster_of_one_hsm_works_with_awss_switch(cli):
-    succeed(cli, "init --hsms 1")
+    next_steps = succeed(cli, "init --hsms 1")
     (remedy,) = re.findall("`hsmbridge (configure .*?)`", cli.refused(NEW_KEY))
+    assert remedy in next_steps
     succeed(cli, remedy)
     cli.ok(NEW_KEY)
 
@@ -164,3 +167,16 @@ def test_api_gives_its_mode_to_its_clusters(cli, before, expected):
         customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=hsm["HsmId"])
         customer.add_hsm(cluster)
         assert home_strictness(customer.home(cluster)).word == expected
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize(("made", "variable", "kept"), [("true", "false", "on"), ("false", "true", "off")])
+def test_variable_of_a_terminal_changes_no_existing_home(cli, made, variable, kept):
+    succeed(cli, f"init --as-aws={made}")
+    succeed(cli, "aws add-user first")
+
+    with Served(cli.home, HSMBRIDGE_AS_AWS=variable) as server:
+        assert server.start(HSMBRIDGE_AS_AWS=variable) == server.variables
+        assert "The strict mode is on." in server.run("--status")
+
+    assert re.findall(r": (\w+)", succeed(cli, "strict")) == [kept, kept]

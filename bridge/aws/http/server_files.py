@@ -38,6 +38,7 @@ class Switches(TypedDict, total=False):
     asymmetric_key_stores: bool
     test_credentials: bool
     foreground: bool
+    as_aws: str  # the Strictness of its variable
     any_principal: bool
     ready: bool
 

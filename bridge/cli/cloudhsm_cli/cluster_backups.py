@@ -138,7 +138,8 @@ def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str |
 def clone(folder: Path, sealed: bool) -> dict[str, object]:
     """Clone the running cluster into FOLDER. It must be empty or new.
 
-    This combines `backup` and `restore`. If the cluster's master key has a passphrase, the clone gets the same one.
+    This combines `backup` and `restore`, so the clone is strict and has two HSMs. If the cluster's master key has a
+    passphrase, the clone gets the same one.
     """
     home = chosen_home()
     require_no_home(folder)

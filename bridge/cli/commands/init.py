@@ -16,11 +16,13 @@ from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_o
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.options import file_option
 from bridge.client.machine_files import LEFT_OUT, LIBRARY, variables_of
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.model.profiles import Mode
 from bridge.properties.reading import read_properties
 from bridge.quoting import printable
 from bridge.store import default_home
+from bridge.store.disk.layout import home_strictness
 from bridge.system.shells import SHELL
 from bridge.twin.summary import summary
 
@@ -113,11 +115,15 @@ def _headline(created: NewHome) -> str:
 def _first_steps(created: NewHome) -> list[str]:
     if created.user is None:
         return ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
+
+    steps = []
+    if created.plan.hsms == 1 and home_strictness(created.home) is not Strictness.OFF:
+        steps.append("hsmbridge configure --disable-key-availability-check")  # as one HSM needs with AWS
+
     # A twin has keys already, perhaps with the alias of the first one.
     if created.plan.keys:
-        return ["hsmbridge keys"]
-
-    return [SHELL.continued(FIRST_KEY), FIRST_SIGNATURE]
+        return [*steps, "hsmbridge keys"]
+    return [*steps, SHELL.continued(FIRST_KEY), FIRST_SIGNATURE]
 
 
 def _show_twin(created: NewHome) -> None:

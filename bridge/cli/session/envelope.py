@@ -9,13 +9,15 @@ from typing import Any
 
 import click
 
-from bridge.cli.session.selection import tree_cli
+from bridge.cli.session.selection import has_home_option, tree_cli
 from bridge.cli.session.unusable_home import refusing_unusable_home
 from bridge.cli.terminal.help import Command
 from bridge.cli.terminal.options import VariadicOption, repeat_variadic_options
 from bridge.engine.errors import HsmError
+from bridge.engine.findings.strict_mode import LEAVE_COMMAND
 from bridge.engine.notations import with_cli_names
 from bridge.quoting import printable_json
+from bridge.store.disk.layout import default_home, option_for_home
 from bridge.system.ci_logs import escape_ci_commands
 from bridge.typing_override import override
 
@@ -32,7 +34,14 @@ def message_of(error: Exception) -> str | None:
 
     if not isinstance(error, tuple(refusals)):
         return None
-    return escape_ci_commands(with_cli_names(str(error)))
+    return escape_ci_commands(_for_this_command(str(error)))
+
+
+def _for_this_command(message: str) -> str:
+    """Reword a message of the engine, which knows neither the options' names nor the home that they have chosen."""
+    if has_home_option():
+        message = message.replace(LEAVE_COMMAND, LEAVE_COMMAND + option_for_home(default_home()))
+    return with_cli_names(message)
 
 
 def print_envelope(data: object, error_code: int = 0) -> None:
@@ -50,7 +59,7 @@ def refusals_in_json(enabled: bool = True) -> Iterator[None]:
         if not enabled:
             raise
 
-        message = with_cli_names(error.message)
+        message = _for_this_command(error.message)
         if component := tree_cli():
             from bridge.cli.session.tree_refusals import log_refusal  # only a tree has a log
 

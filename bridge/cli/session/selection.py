@@ -144,8 +144,9 @@ def set_strict_mode(option: str) -> None:
 
 
 def _strict_option(name: str) -> Decorator:
-    def apply(_context: click.Context, _parameter: click.Parameter, is_given: bool) -> None:
+    def apply(context: click.Context, _parameter: click.Parameter, is_given: bool) -> None:
         if is_given:
+            context.meta[f"{__name__}.strict"] = True
             set_strict_mode(name)
 
     return click.option(name, is_flag=True, expose_value=False, callback=apply, help=STRICT_OPTIONS[name])
@@ -154,11 +155,18 @@ def _strict_option(name: str) -> Decorator:
 strict_options = options(*map(_strict_option, STRICT_OPTIONS))
 
 
-def _state_strictness(_context: click.Context, _parameter: click.Parameter, value: str | None) -> None:
+def has_strict_option() -> bool:
+    """Return whether ``--as-aws`` or ``--aws-limits`` was given, and not only their variable."""
+    return _stored_option("strict") is not None
+
+
+def _state_strictness(context: click.Context, _parameter: click.Parameter, value: str | None) -> None:
     from bridge.engine.findings.strict_mode import VARIABLE, Strictness, strictness_of
 
     if value is None:
         return
+
+    context.meta[f"{__name__}.strict"] = True
     if strictness_of(value) is Strictness.ON:
         set_strict_mode("--as-aws")
     else:

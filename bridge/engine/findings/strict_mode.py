@@ -14,6 +14,7 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.text import FALSE_WORDS, TRUE_WORDS, setting, strip_bom_and_newline
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
+LEAVE_COMMAND = "hsmbridge strict off"
 
 _MAX_DETAIL = 64
 _MAX_PLACE = 560
@@ -169,13 +170,9 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str, plac
 
     if rule.text:
         message = f"{rule.text.format(detail)}. {message}"
-    return HsmError(rule.code, f"{message} {how_to_allow(name)}", finding=name, is_recorded=True)
+    return HsmError(rule.code, f"{message} {_how_to_allow(name)}", finding=name, is_recorded=True)
 
 
-def how_to_allow(name: str) -> str:
-    """Return the sentence that ends a refusal which only the strict mode makes."""
-    if name in ALWAYS_REFUSED_IF_STRICT:
-        in_test = f"set {VARIABLE}=false"
-    else:
-        in_test = f"add `accept.{name} = REASON` to hsmbridge.properties"
-    return f"To allow it here, run `hsmbridge strict off`; for a test's HSM, {in_test}."
+def _how_to_allow(name: str) -> str:
+    in_test = f"set {VARIABLE}=false" if name in ALWAYS_REFUSED_IF_STRICT else "accept the finding"
+    return f"To allow it here, run `{LEAVE_COMMAND}`; for a test's HSM, {in_test}."

@@ -33,12 +33,12 @@ from bridge.cli.commands.aws.identities import identities, open_database
 from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.commands.aws.scenarios import UNITS, scenarios
 from bridge.cli.commands.serve import Seconds, listen_address
-from bridge.cli.session.selection import home_command, home_option, new_strictness_options
+from bridge.cli.session.selection import has_strict_option, home_command, home_option, new_strictness_options
 from bridge.cli.terminal.help import CommandGroup, environment
 from bridge.cli.terminal.options import Decorator
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.strict_mode import Strictness, stated_strictness
+from bridge.engine.findings.strict_mode import Strictness, stated_strictness, strictness_from_env
 from bridge.installation import command_to_add, has_extra_aws, require_unix
 from bridge.quoting import printable
 from bridge.server import home_lock
@@ -146,7 +146,8 @@ def aws(
     another origin are refused.
 
     In a new home, the API and its clusters are strict: they refuse what AWS refuses. A later start keeps that as it is.
-    --as-aws and --aws-limits change it for the whole home, as `hsmbridge strict` does.
+    --as-aws and --aws-limits change it for the whole home, as `hsmbridge strict` does. With --ready, so does
+    HSMBRIDGE_AS_AWS.
 
     If the command fails, it prints endpoints that lead nowhere and `false`, so that a script reaches no real AWS.
 
@@ -193,7 +194,9 @@ def aws(
         _show_status(context, aws_path(default_home()))
         return
 
-    as_aws = stated_strictness()
+    stated = stated_strictness()
+    # A variable stands for its option only with --ready. Any terminal may have this one, for its own programs.
+    as_aws = stated if ready or has_strict_option() else None
     if ready:
         _make_ready(default_home(), shape)
         if client:
@@ -266,10 +269,16 @@ def _make_ready(home: Path, shape: Mapping[str, Any]) -> None:
             make_ready(home, **shape)
 
 
+def _strictness_of(info: ServerInfo) -> Strictness:
+    """Return the strict mode of a running server: that of its home, or of its own variable."""
+    return home_strictness(aws_path(default_home())).or_stricter(Strictness(info.get("as_aws", Strictness.OFF)))
+
+
 def _require_options(info: ServerInfo, wanted: Strictness | None, any_principal: bool) -> None:
     """Refuse a running server that lacks the stated strict mode, or --any-principal."""
-    running = home_strictness(aws_path(default_home()))
-    if wanted not in (None, running) and (wanted, running) != (Strictness.ON, Strictness.LIMITS):
+    running = _strictness_of(info)
+    is_too_strict = wanted is Strictness.OFF and running is not Strictness.OFF
+    if is_too_strict or running.or_stricter(strictness_from_env()) is not running:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             f"A server with another strict mode runs already, at {info['url']}: `hsmbridge aws --stop` ends it.",
@@ -357,7 +366,7 @@ def _show_status(context: click.Context, folder: Path) -> None:
     else:
         click.echo("Changes of clusters take no time.")
 
-    click.echo(f"The strict mode is {home_strictness(folder).word}.")
+    click.echo(f"The strict mode is {_strictness_of(info).word}.")
     if info.get("asymmetric_key_stores"):
         click.echo("Custom key stores allow key pairs too, unlike AWS.")
 

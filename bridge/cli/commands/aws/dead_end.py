@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
+
+import click
 
 from bridge.aws.core.names import endpoint_variables
 from bridge.system.shells import POSIX, POWERSHELL, SHELL
@@ -20,14 +22,15 @@ OTHER_SERVICES = "AWS_ENDPOINT_URL"
 _WITHOUT_VARIABLES = {"--stop", "--status", "--foreground"}
 
 
-def dead_end(arguments: Sequence[str], commands: Collection[str]) -> Iterator[str]:
+def dead_end(arguments: Sequence[str], aws: click.Group) -> Iterator[str]:
     """Yield the lines for a call that has failed; none if it would not have printed variables.
 
     Args:
         arguments: the words after ``aws``. They are not parsed, because a mistake in them may be the failure.
-        commands: the commands of ``aws``.
     """
-    command = next((word for word in arguments if word in commands), None)
+    with_value = {name for each in aws.params if each.type is not click.BOOL for name in each.opts}
+    words = (word for before, word in pairwise(["", *arguments]) if before not in with_value)
+    command = next((word for word in words if word in aws.commands), None)
     if command not in (None, "login") or _WITHOUT_VARIABLES.intersection(arguments):
         return
 
