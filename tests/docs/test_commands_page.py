@@ -64,7 +64,7 @@ def test_keytool_works_in_a_loop_and_in_a_pipe(user):
 
 def test_a_new_keystore_file_gets_the_kept_password_with_dev_null(user):
     user.types(
-        "hsmbridge keytool -genkeypair -alias ca -keyalg EC -dname CN=ca"
+        "hsmbridge keytool -genkeypair -alias ca -keyalg RSA -dname CN=ca"
         " -keystore keys.p12 -storetype CloudHSM </dev/null"
     )
 

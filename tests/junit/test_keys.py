@@ -44,7 +44,11 @@ def run(junit):
     attributes = block("sunpkcs11-attributes").text
     (junit.project / "manual.cfg").write_text("name = A\nlibrary = ${hsmbridge.pkcs11.library}\n" + attributes)
     names = (*PASSING, "ReadingForEachSignature")
-    return junit.run(*(f"WithKeys${name}" for name in names), file=KEYS + STORAGE + PATHS)
+
+    # Serving does TLS with an EC key.
+    (junit.project / "tls.security").write_text("jdk.security.provider.preferred=Group.SHA2ECDSA:CloudHSM\n")
+    options = ["-Djava.security.properties=tls.security"]
+    return junit.run(*(f"WithKeys${name}" for name in names), file=KEYS + STORAGE + PATHS, options=options)
 
 
 def traces_of(run, name=""):

@@ -51,7 +51,7 @@ def twin_with(*files):
     with short_folder() as folder:
         home = folder / "home"
         options = [word for file in files for word in ("--twin", file)]
-        created = run(home, ADMIN | ALICE, "init", "--as-aws=false", *options)
+        created = run(home, ADMIN | ALICE, "init", "--as-aws=false", "--hsms", "2", *options)
         assert created.exit_code == 0, created.output
         with serving(Daemon(home)):
             yield home

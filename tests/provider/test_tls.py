@@ -124,9 +124,9 @@ def test_rsa_keys_are_no_finding(program, protocol):
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
 def test_the_remedy_for_ec_keys_works(jdk, pristine_home, classes, tmp_path):
-    name, value = re.findall("`(.*?)`", FINDINGS["provider-by-key-ec"].remedies[IN_TLS])
+    line, _ = re.findall("`(.*?)`", FINDINGS["provider-by-key-ec"].remedies[IN_TLS])
     file = tmp_path / "java.security"
-    file.write_text(f"{security_properties(jdk).read_text()}{name}={value}\n")
+    file.write_text(f"{security_properties(jdk).read_text()}{line}\n")
 
     with run_program(jdk, pristine_home, classes, tmp_path, options=[f"-Djava.security.properties={file}"]) as program:
         for protocol in PROTOCOLS:

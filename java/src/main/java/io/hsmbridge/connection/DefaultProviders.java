@@ -58,7 +58,7 @@ public final class DefaultProviders {
     }
 
     long now = Environments.usual().testNumber();
-    if (connection.createdInTest != now && usedEarlier != now) {
+    if (connection.createdInTest != now && usedEarlier != now && !Environments.isInterlude()) {
       usedEarlier = now;
       recordIfEarlierIsUsed(connection, now);
     }

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.environment.OrdinaryEnvironment;
 import io.hsmbridge.run.PytestEnvironment;
@@ -29,6 +30,11 @@ public final class Environments {
   /** Returns whether {@link Environment#testNumber} tells the running test from the others. */
   static boolean numbersTests() {
     return PytestEnvironment.ifActive().isPresent() || current().judgesEachTest();
+  }
+
+  /** Returns whether a framework is stopping or starting the application of other tests. */
+  static boolean isInterlude() {
+    return RunningTests.isInterlude();
   }
 
   /** Returns whether a drill is starting the program anew, as if in another JVM. */

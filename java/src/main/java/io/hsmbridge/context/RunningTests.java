@@ -4,6 +4,8 @@ import io.hsmbridge.caller.Runners;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,6 +24,9 @@ public final class RunningTests {
 
   private static final Queue<String> FAILURES =
       JvmWide.value("failures", ConcurrentLinkedQueue::new);
+
+  private static final Set<Object> INTERLUDES =
+      JvmWide.value("interludes", ConcurrentHashMap::newKeySet);
 
   private RunningTests() {}
 
@@ -56,6 +61,20 @@ public final class RunningTests {
 
   public static void countCheck() {
     CHECKS.incrementAndGet();
+  }
+
+  /** Notes that a framework stops or starts the application of other tests. */
+  public static void beginInterlude(Object interlude) {
+    INTERLUDES.add(interlude);
+  }
+
+  public static void endInterlude(Object interlude) {
+    INTERLUDES.remove(interlude);
+  }
+
+  /** Returns whether what happens now is the work of such an application, and not of this test. */
+  public static boolean isInterlude() {
+    return !INTERLUDES.isEmpty();
   }
 
   /** Has the run fail at its end, for something that is no test's doing. */

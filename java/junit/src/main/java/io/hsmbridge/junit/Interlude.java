@@ -43,6 +43,7 @@ final class Interlude {
    */
   void begin() {
     synchronized (Scope.class) {
+      RunningTests.beginInterlude(this);
       declareOnRunHsm();
 
       Optional<LocalHsm> displaced = OpenHsms.current();
@@ -83,6 +84,7 @@ final class Interlude {
   /** Ends the interlude, if there is one. No test has caused its findings, so they fail the run. */
   void end() {
     synchronized (Scope.class) {
+      RunningTests.endInterlude(this);
       if (undeclare != null) {
         undeclare.run();
         undeclare = null;
