@@ -21,7 +21,7 @@ def test_keytool_gets_an_archive_starts_from_it_and_works_without_a_damaged_one(
     run(jdk_tool("javac"), "-d", "classes", SOURCES / "Sharing.java")
 
     for number in range(LISTED_RUNS):
-        hsmbridge("keytool", "-genkeypair", "-alias", f"key{number}", "-keyalg", "EC", "-dname", "CN=key", *STORE)
+        hsmbridge("keytool", "-genkeypair", "-alias", f"key{number}", "-keyalg", "RSA", "-dname", "CN=key", *STORE)
     (made,) = folder.glob("cache/classes/keytool-*")
     until((made / ARCHIVE).exists, "the archive is made")
 

@@ -89,7 +89,7 @@ def test_the_jdk_verifies_a_jar_that_the_hsm_has_signed(folder, home):
 
 def test_parallel_keytools_keep_each_others_keys_in_one_file(home):
     def generate(alias: str) -> None:
-        hsmbridge("keytool", "-genkeypair", "-alias", alias, "-keyalg", "EC", "-dname", f"CN={alias}", *STORE)
+        hsmbridge("keytool", "-genkeypair", "-alias", alias, "-keyalg", "RSA", "-dname", f"CN={alias}", *STORE)
 
     aliases = ["first", "second", "third"]
     with ThreadPoolExecutor() as pool:

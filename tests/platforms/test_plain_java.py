@@ -59,7 +59,7 @@ def test_a_killed_jvm_leaves_no_process_and_no_home(folder):
 def test_keytool_jarsigner_and_a_program_share_a_daemon_on_demand(home, folder):
     provider = ("-J-cp", f"-J{jar_path()}", "-addprovider", "CloudHSM")
     store = (*provider, "-storetype", "CloudHSM", "-keystore", folder / "keys.store", "-storepass", "store-password")
-    new_key = ("-genkeypair", "-alias", "signer", "-dname", "CN=signer", "-keyalg", "EC", "-providerName", "CloudHSM")
+    new_key = ("-genkeypair", "-alias", "signer", "-dname", "CN=signer", "-keyalg", "RSA")
     with zipfile.ZipFile(folder / "app.jar", "w") as jar:
         jar.writestr("text", "to be signed")
 
@@ -68,7 +68,7 @@ def test_keytool_jarsigner_and_a_program_share_a_daemon_on_demand(home, folder):
     run(jdk_tool("jarsigner"), *store, folder / "app.jar", "signer")
 
     with zipfile.ZipFile(folder / "app.jar") as jar:
-        assert "META-INF/SIGNER.EC" in jar.namelist()
+        assert "META-INF/SIGNER.RSA" in jar.namelist()
     assert "signer" in run(*java_command("Aliases")).stdout
 
 

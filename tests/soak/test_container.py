@@ -38,7 +38,7 @@ def test_a_java_program_elsewhere_signs_and_nothing_is_lost(cable, image, user, 
     ready = start(cable, image, f"--user={user}")
     jar = Path(__file__).parents[2] / "bridge/jvm/hsmbridge.jar"
     given = {"JAR": str(jar), "KEYS": str(tmp_path / "keys.p12"), "HSMBRIDGE_HOME": str(tmp_path), "LOGIN": login()}
-    made = f'eval "$LOGIN"; {KEYTOOL} -genkeypair -alias signer -keyalg EC -groupname secp256r1 -dname CN=signer 2>&1'
+    made = f'eval "$LOGIN"; {KEYTOOL} -genkeypair -alias signer -keyalg RSA -dname CN=signer 2>&1'
     cable.outside(made, **given)
     podman("kill", "--signal=KILL", NAME)
     until(lambda: "true" not in podman("inspect", "--format={{.State.Running}}", NAME), "it stops")

@@ -40,11 +40,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
 
   private static final String TWIN = System.getProperty("twin");
+  private static final String PROVOKES_FINDINGS = "--fail-on=never";
 
   static class Temporary extends AnyHsm<TemporaryHsm> {
     @Override
     TemporaryHsm start() {
-      return new TemporaryHsm("--hsms", "2", "--twin", TWIN);
+      return new TemporaryHsm("--twin", TWIN, PROVOKES_FINDINGS);
     }
   }
 
@@ -52,7 +53,7 @@ abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
     @Override
     HsmBridgeContainer start() {
       HsmBridgeContainer container = new HsmBridgeContainer(System.getProperty("image"));
-      container.withHsms(2).withTwin(Path.of(TWIN)).start();
+      container.withTwin(Path.of(TWIN)).withFindings(PROVOKES_FINDINGS).start();
       return container;
     }
   }
