@@ -40,12 +40,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
 
   private static final String TWIN = System.getProperty("twin");
-  private static final String PROVOKES_FINDINGS = "--fail-on=never";
+  private static final String ACCEPTED = "--accept=key-lost-its-copy=A drill loses one of two HSMs";
 
   static class Temporary extends AnyHsm<TemporaryHsm> {
     @Override
     TemporaryHsm start() {
-      return new TemporaryHsm("--twin", TWIN, PROVOKES_FINDINGS);
+      return new TemporaryHsm("--twin", TWIN, ACCEPTED);
     }
   }
 
@@ -53,7 +53,7 @@ abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
     @Override
     HsmBridgeContainer start() {
       HsmBridgeContainer container = new HsmBridgeContainer(System.getProperty("image"));
-      container.withTwin(Path.of(TWIN)).withFindings(PROVOKES_FINDINGS).start();
+      container.withTwin(Path.of(TWIN)).withFindings(ACCEPTED).start();
       return container;
     }
   }
