@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.testcontainers.containers.Container.ExecResult;
 
 /** Asks {@code hsmbridge report} in a container whether the findings fail the tests. */
@@ -14,7 +14,7 @@ final class ContainerReport {
 
   private static final int CHECK_FAILS = 3;
   private static final Pattern FAILING = Pattern.compile("\"verdict\": ?\"(fails|may-fail)\"");
-  private static final Pattern FINDING = Pattern.compile("\"row\": ?\"[^\"]+\"");
+  private static final String NAME = "\"row\":";
 
   private final HsmBridgeContainer container;
   private final List<String> options = new ArrayList<>();
@@ -49,8 +49,13 @@ final class ContainerReport {
       return Optional.empty();
     }
 
+    // A finding's name is its first key, and its own verdict one of the later ones.
     List<String> findings =
-        FINDING.matcher(result.getStdout()).results().map(MatchResult::group).toList();
+        Stream.of(result.getStdout().split(NAME))
+            .skip(1)
+            .filter(FAILING.asPredicate())
+            .map(finding -> finding.split(",", 2)[0])
+            .toList();
     boolean isNew = thrown.addAll(findings);
     return again || isNew ? Optional.of(new AssertionError(text())) : Optional.empty();
   }

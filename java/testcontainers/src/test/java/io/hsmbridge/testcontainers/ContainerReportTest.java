@@ -13,7 +13,8 @@ import org.testcontainers.containers.wait.strategy.AbstractWaitStrategy;
 /** Findings fail the tests when the container stops. */
 class ContainerReportTest {
 
-  private static final String FINDING = "{\"verdict\": \"may-fail\", \"row\": \"hkdf\"}";
+  private static final String FINDING = "{\"row\": \"hkdf\", \"verdict\": \"may-fail\"}";
+  private static final String NOTE = "{\"row\": \"clock\", \"verdict\": \"passes\"}";
 
   private final StandInDocker docker = StandInDocker.INSTANCE;
   private final HsmBridgeContainer hsm = new HsmBridgeContainer(StandInDocker.HSM_IMAGE);
@@ -49,6 +50,7 @@ class ContainerReportTest {
     docker.failCheckWith(FINDING);
     assertThrows(AssertionError.class, hsm::assertNoFindings);
     assertThrows(AssertionError.class, hsm::assertNoFindings);
+    docker.failCheckWith(FINDING + NOTE);
 
     assertDoesNotThrow(hsm::stop);
   }
