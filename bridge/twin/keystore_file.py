@@ -16,6 +16,7 @@ from bridge.importing.pkcs12_kdf import MAC, derive
 from bridge.twin.keys import PlannedKey
 
 _SET = 0x31
+_UTF8_STRING = 0x0C
 _BMP_STRING = 0x1E
 
 # RFC 7292, appendix D.
@@ -27,6 +28,9 @@ _FRIENDLY_NAME = "1.2.840.113549.1.9.20"
 # The JDK ignores a certificate without a key unless it has this attribute.
 _TRUSTED_KEY_USAGE = "2.16.840.1.113894.746875.1.1"
 _ANY_USAGE = "2.5.29.37.0"
+# As in the provider's KeyStoreMarks.
+_DESCRIPTION = "2.5.4.13"
+_MARK = b"hsmbridge: a certificate of a CloudHSM keystore"
 
 _SHA256 = "2.16.840.1.101.3.4.2.1"
 _SALT_BYTES = 20
@@ -43,12 +47,17 @@ def keystore_file(keys: Sequence[PlannedKey], trusted: Mapping[str, Certificate]
         name = label.encode(errors="backslashreplace").hex()
         entries[name] = chain[0].der
         entries |= {f"{name}.{number}": issuer.der for number, issuer in enumerate(chain[1:], 1)}
-    return trust_store(entries, password)
+
+    mark = _attribute(_DESCRIPTION, encode_value(_UTF8_STRING, _MARK))
+    return _file([_bag(name, der, mark) for name, der in entries.items()], password)
 
 
 def trust_store(certificates: Mapping[str, bytes], password: str) -> bytes:
     """Return a file with certificates by their aliases, each of which the JDK trusts."""
-    bags = [_bag(alias, der) for alias, der in certificates.items()]
+    return _file([_bag(alias, der) for alias, der in certificates.items()], password)
+
+
+def _file(bags: Sequence[bytes], password: str) -> bytes:
     content = encode_value(SEQUENCE, _typed(_DATA, encode_value(SEQUENCE, *bags)))
 
     parts = [encode_value(INTEGER, bytes([_PFX_VERSION])), _typed(_DATA, content)]
@@ -67,11 +76,11 @@ def _mac_data(content: bytes, password: str) -> bytes:
     return encode_value(SEQUENCE, digest_info, encode_value(OCTET_STRING, salt), iterations)
 
 
-def _bag(name: str, certificate: bytes) -> bytes:
+def _bag(name: str, certificate: bytes, *marks: bytes) -> bytes:
     friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be", "surrogatepass")))
     trusted = _attribute(_TRUSTED_KEY_USAGE, encode_identifier(_ANY_USAGE))
     value = encode_value(EXPLICIT_0, _typed(_X509_CERTIFICATE, certificate))
-    attributes = encode_value(_SET, *sorted([friendly_name, trusted]))
+    attributes = encode_value(_SET, *sorted([friendly_name, trusted, *marks]))
     return encode_value(SEQUENCE, encode_identifier(_CERTIFICATE_BAG), value, attributes)
 
 

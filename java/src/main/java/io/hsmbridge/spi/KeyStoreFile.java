@@ -13,7 +13,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
-import java.security.PKCS12Attribute;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -27,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import javax.crypto.EncryptedPrivateKeyInfo;
 
 /**
@@ -52,14 +50,7 @@ public final class KeyStoreFile {
   private static final String KEY_BAG =
       "\u0006\u000b\u002a\u0086\u0048\u0086\u00f7\r\u0001\u000c\n\u0001\u0001";
 
-  /**
-   * The X.520 attribute "description", which marks our stand-ins. It can be read without a
-   * password.
-   */
-  private static final String DESCRIPTION = "2.5.4.13";
-
-  public static final String MARK = "hsmbridge: stands in for the key %s in the HSM";
-  private static final Pattern MARKED = Pattern.compile(MARK.formatted("([0-9a-f]+)"));
+  public static final String MARK = KeyStoreMarks.PLACEHOLDER;
 
   /** Random keys by algorithm: other programs expect a key of the certificate's algorithm. */
   private static final Map<String, PrivateKey> STAND_INS = new ConcurrentHashMap<>();
@@ -78,6 +69,15 @@ public final class KeyStoreFile {
 
   private boolean lastHadPbes2;
   private boolean loadedWithoutPassword;
+
+  /**
+   * Returns whether hsmbridge wrote a file as a CloudHSM keystore, even if another program has
+   * changed it since. It never throws. The password may be null or wrong; only a file without key
+   * entries needs it.
+   */
+  public static boolean hasMarks(byte[] content, char[] password) {
+    return KeyStoreMarks.areIn(content, password);
+  }
 
   public KeyStoreCertificates chains() {
     return chains;
@@ -142,7 +142,7 @@ public final class KeyStoreFile {
 
     chains.reset(found, keyAliases);
     foreignKeys.addAll(keyAliases);
-    MARKED.matcher(raw).results().forEach(mark -> foreignKeys.remove(decode(mark.group(1))));
+    KeyStoreMarks.placeholders(content).forEach(name -> foreignKeys.remove(decode(name)));
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     loadedWithoutPassword = password == null && raw.contains(ENCRYPTED_DATA);
@@ -152,7 +152,7 @@ public final class KeyStoreFile {
    * Returns the alias for a name in the file; a name that another program wrote is the alias
    * itself.
    */
-  private static String decode(String name) {
+  static String decode(String name) {
     try {
       return StandardCharsets.UTF_8
           .newDecoder()
@@ -309,8 +309,7 @@ public final class KeyStoreFile {
     Certificate[] chain = chains.chain(alias).toArray(new Certificate[0]);
     if (chains.isKeyAlias(alias) && isText(alias) && password != null) {
       try {
-        Set<KeyStore.Entry.Attribute> mark =
-            Set.of(new PKCS12Attribute(DESCRIPTION, MARK.formatted(name(alias))));
+        Set<KeyStore.Entry.Attribute> mark = KeyStoreMarks.forPlaceholder(name(alias));
         KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(standIn(chain[0]), chain, mark);
         file.setEntry(name(alias), entry, JdkPkcs12.protection(password));
         return true;
@@ -325,7 +324,9 @@ public final class KeyStoreFile {
     }
 
     for (int i = 0; i < chain.length; i++) {
-      file.setCertificateEntry(name(alias) + (i == 0 ? "" : "." + i), chain[i]);
+      KeyStore.Entry entry =
+          new KeyStore.TrustedCertificateEntry(chain[i], KeyStoreMarks.forCertificate());
+      file.setEntry(name(alias) + (i == 0 ? "" : "." + i), entry, null);
     }
     return false;
   }

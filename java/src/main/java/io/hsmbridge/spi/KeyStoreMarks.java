@@ -1,0 +1,93 @@
+package io.hsmbridge.spi;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PKCS12Attribute;
+import java.security.cert.X509Certificate;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The marks on the entries that hsmbridge writes into a keystore file. The mark of a key entry is
+ * in clear; that of a certificate is encrypted with it, if the file has a password.
+ */
+final class KeyStoreMarks {
+
+  /** The X.520 attribute "description". */
+  private static final String DESCRIPTION = "2.5.4.13";
+
+  /** The words are part of the file's format. */
+  static final String PLACEHOLDER = "hsmbridge: stands in for the key %s in the HSM";
+
+  private static final String CERTIFICATE = "hsmbridge: a certificate of a CloudHSM keystore";
+  private static final Pattern PLACEHOLDERS = Pattern.compile(PLACEHOLDER.formatted("([0-9a-f]+)"));
+
+  private KeyStoreMarks() {}
+
+  static Set<KeyStore.Entry.Attribute> forPlaceholder(String name) {
+    return Set.of(new PKCS12Attribute(DESCRIPTION, PLACEHOLDER.formatted(name)));
+  }
+
+  static Set<KeyStore.Entry.Attribute> forCertificate() {
+    return Set.of(new PKCS12Attribute(DESCRIPTION, CERTIFICATE));
+  }
+
+  /** Returns the names that the placeholders of a file were written with. */
+  static Set<String> placeholders(byte[] content) {
+    return PLACEHOLDERS
+        .matcher(new String(content, StandardCharsets.ISO_8859_1))
+        .results()
+        .map(mark -> mark.group(1))
+        .collect(Collectors.toSet());
+  }
+
+  /** See {@link KeyStoreFile#hasMarks}. */
+  static boolean areIn(byte[] content, char[] password) {
+    String raw = new String(content, StandardCharsets.ISO_8859_1);
+    if (!raw.startsWith("\u0030")) { // no DER sequence
+      return false;
+    }
+    if (raw.contains(CERTIFICATE) || PLACEHOLDERS.matcher(raw).find()) {
+      return true;
+    }
+
+    // Certificates may be in clear, and JDK 17 takes the empty password where it is given none.
+    return Stream.of(password, null, new char[0])
+        .anyMatch(candidate -> hasOwnCertificate(content, candidate));
+  }
+
+  private static boolean hasOwnCertificate(byte[] content, char[] password) {
+    try {
+      KeyStore file = JdkPkcs12.open(content, password);
+      for (String name : Collections.list(file.aliases())) {
+        if (file.isCertificateEntry(name)
+            && (file.getEntry(name, null).getAttributes().containsAll(forCertificate())
+                || isOwnName(name, (X509Certificate) file.getCertificate(name)))) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException | GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Recognises a certificate from before the marks by its name. A year, a serial number or a
+   * thumbprint is hexadecimal too, but spells neither a part of the subject nor a long word.
+   */
+  private static boolean isOwnName(String name, X509Certificate certificate) {
+    String alias = KeyStoreFile.decode(name).toLowerCase(Locale.ROOT);
+    if (alias.equals(name) || alias.length() < 3) {
+      return false;
+    }
+    String subject = certificate.getSubjectX500Principal().getName().toLowerCase(Locale.ROOT);
+    return subject.contains(alias) || alias.matches("[a-z][\\w .-]{5,}") && !name.matches("\\d+");
+  }
+}
