@@ -4,11 +4,31 @@ import re
 
 import pytest
 
-from support.cli.command import ADMIN
+from bridge.cli.session.login_file import write_login
+from support.cli.command import ADMIN, ALICE, Cli
 from support.client_trees import LOGIN, answers
 
 _AS_ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}"}
 _AES = "key generate-symmetric aes --label k --key-length-bytes 32"
+
+
+def test_it_does_not_use_the_kept_login_of_its_cluster(tree, cluster):
+    folder = cluster.home / "clusters" / cluster.identifier
+    file = folder / "env.sh"
+    before = file.read_bytes()
+    nobody = dict.fromkeys(LOGIN, "") | {"HSMBRIDGE_HOME": str(cluster.home)}
+
+    file.unlink()
+    write_login(file, ALICE | ADMIN)
+    try:
+        assert Cli(cluster.home, {}).ok("key list")
+        refusal = tree.cli_refusal("key list", **nobody)
+        login = tree.run("cloudhsm-cli", "interactive", stdin="login --username admin --role admin\n", **nobody)
+    finally:
+        file.write_bytes(before)
+
+    assert "This command needs a login" in refusal
+    assert "--password is not given" in login.stderr
 
 
 def test_only_the_addresses_in_its_file_choose_the_cluster(tree, cluster, strict):

@@ -31,16 +31,13 @@ def test_init_keeps_these_variables(user):
     block("kept-login-file").assert_part_of(user.types(f"cat {LOGIN}"))
 
 
-def test_an_own_command_reads_the_kept_login(user):
-    user.types(block("kept-login-unloaded").text)
+def test_a_command_reads_the_kept_login(user):
+    assert '"error_code": 0' in user.types(block("kept-login-unloaded").text)
 
 
-def test_a_command_of_cloudhsm_cli_needs_the_loaded_login(user):
-    unloaded = user.types("hsmbridge key list 2>&1 || true")
-    loaded = user.types(block("kept-login-loaded").text)
-
-    assert "HSM_USER is not set" in unloaded
-    assert '"error_code": 0' in loaded
+def test_other_programs_get_the_loaded_login(user):
+    assert user.types("printenv HSM_USER || true") == ""
+    assert user.types(block("kept-login-loaded").text, "printenv HSM_USER") == "orders\n"
 
 
 def test_another_homes_keystore_password_is_loaded_after_unset(user):

@@ -11,7 +11,13 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
 from bridge.cli.formats.json import coverage_text
 from bridge.cli.session.findings import note_finding
-from bridge.cli.session.login import aws_login_role, new_password, session_with_login, session_without_login
+from bridge.cli.session.login import (
+    aws_login_role,
+    new_password,
+    own_login_role,
+    session_with_login,
+    session_without_login,
+)
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
@@ -89,13 +95,11 @@ def anchors() -> dict[str, object]:
 def get_enforcement() -> dict[str, str]:
     """Show whether clients need a certificate.
 
-    `cluster` means yes, `none` no. As with AWS, log in first, or set CLOUDHSM_ROLE and CLOUDHSM_PIN.
-
-    Example:
-      CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:... hsmbridge cluster mtls get-enforcement
+    `cluster` means yes, `none` no. As with AWS, it needs a login, in either role.
     """
-    with session_without_login() as session:
-        if aws_login_role() is None:
+    role = own_login_role()
+    with session_with_login(role) if role else session_without_login() as session:
+        if role is None and aws_login_role() is None:
             note_finding(session, "enforcement-without-login")
         return {"mtls-enforcement-level": session.mtls_enforcement().value}
 

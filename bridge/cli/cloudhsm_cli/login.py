@@ -11,7 +11,7 @@ from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, HsmGroup
 from bridge.cli.cloudhsm_cli.common_options import password_option, user_options
 from bridge.cli.formats.token_files import read_mfa, write_mfa
 from bridge.cli.session.envelope import JsonCommand
-from bridge.cli.session.login import Credentials, interactive_session, login_password, session_without_login
+from bridge.cli.session.login import Credentials, interactive_session, named_credentials, session_without_login
 from bridge.cli.session.prompts import ask_path
 from bridge.cli.terminal.options import file_option
 from bridge.engine import HsmError, ReturnCode, Role
@@ -37,20 +37,19 @@ class _Login(HsmGroup, JsonCommand):
 
 @click.group("login", cls=_Login, invoke_without_command=True)
 @user_options
-@password_option("The password", "this user's variable")
+@password_option("The password", "this user's variable, the kept login (not in a client tree)")
 @click.pass_context
 def login(context: click.Context, username: str, role: Role, password: str | None) -> dict[str, str] | None:
     """Log in to the HSM.
 
     In interactive mode you stay logged in until `logout`. Otherwise this only checks the password: each single command
-    logs in by itself, with its variables. To get the variables for a container, use `hsmbridge aws login`.
+    logs in by itself. To get the variables for a container, use `hsmbridge aws login`.
     """
     if context.invoked_subcommand is not None:
         return None
 
     with session_without_login() as session:
-        secret = login_password(role, username, password)
-        credentials = Credentials(role, username, secret)
+        credentials = named_credentials(session, role, username, password)
         credentials.log_in(session)
     return _complete_login(credentials)
 
@@ -71,8 +70,7 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
     name = login_options["username"]
 
     with session_without_login() as session:
-        secret = login_password(role, name, login_options["password"])
-        credentials = Credentials(role, name, secret)
+        credentials = named_credentials(session, role, name, login_options["password"])
 
         write_mfa(token, session.mfa_token())
         signed = ask_path(SIGNED_FILE, default=token)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
+from pathlib import Path
 
 import click
 
@@ -13,7 +13,7 @@ from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.formats.json import new_key_json, user_json
 from bridge.cli.session.findings import note_finding, note_login, recording_errors
-from bridge.cli.session.login import Credentials, credentials, interactive_session, open_session
+from bridge.cli.session.login import Credentials, credentials, interactive_session, kept_credentials, open_session
 from bridge.cli.session.selection import Connection, cluster_id, connection, home_of
 from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role, Session
@@ -100,7 +100,7 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
 def _log_in(cluster: str, session: Session, login: Credentials) -> None:
     """Log in; a refusal names the cluster."""
     try:
-        replace(login, saved_in=None).log_in(session)  # keep a saved password even if a clone refuses it
+        login.log_in(session)
     except HsmError as error:
         raise restated(error, message=f"Cluster {cluster}: {error.message}") from None
 
@@ -134,7 +134,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
 
         login = None
         if _uses_variables(origin, at_source):
-            login = credentials(default)
+            login = credentials(default, source_home)
             _log_in(source, origin, login)
             note_login(origin)
 
@@ -144,10 +144,23 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
             if not has_own_login:
                 note_finding(origin, "one-login-for-two")
             if has_own_login or login is None:
-                login = credentials(default, _DESTINATION)
+                login = credentials(default, home_of(at_destination), _DESTINATION)
+            elif login.saved_in:
+                login = _kept_at_destination(login.role, home_of(at_destination))
             _log_in(destination, target, login)
 
         yield origin, target
+
+
+def _kept_at_destination(role: Role, home: Path | None) -> Credentials:
+    """Return the destination's kept login. The source's is not tried there: it might lock a clone's user."""
+    login = kept_credentials(role, home)
+    if login is None:
+        raise click.UsageError(
+            f"The destination has no kept login: set {_DESTINATION}CLOUDHSM_ROLE to {role.value}, "
+            f"and {_DESTINATION}CLOUDHSM_PIN to user:password."
+        )
+    return login
 
 
 def _uses_variables(session: Session, where: Connection) -> bool:

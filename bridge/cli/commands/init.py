@@ -83,7 +83,7 @@ def _show_login(created: NewHome, login: Path) -> None:
     click.echo(f"The login is in {printable(login)}, which only you can read, with a password for keystore files.")
     if created.files:
         click.echo(f"It also sets {', '.join(variables_of(created.files))}.")
-    click.echo("hsmbridge's own commands use it. For other programs and the commands of cloudhsm-cli, load it with:")
+    click.echo("The hsmbridge command uses it. For other programs, such as plain java, load it with:")
     click.echo(f"  {SHELL.read_script(login)}")
 
 

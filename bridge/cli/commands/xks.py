@@ -10,7 +10,7 @@ import click
 from bridge.aws.http.server_files import ServerInfo, read_server_info
 from bridge.cli.commands.aws.command import NOT_RUNNING, require_extra
 from bridge.cli.commands.serve import listen_address
-from bridge.cli.session.login import aws_login_role, credentials, kept_credentials
+from bridge.cli.session.login import credentials
 from bridge.cli.session.prompts import ask_passphrase
 from bridge.cli.session.selection import home_command, hsm_home, hsm_options
 from bridge.cli.terminal.help import CommandGroup, environment
@@ -99,8 +99,7 @@ def xks(
         return
 
     home = hsm_home()
-    kept = None if aws_login_role() else kept_credentials(Role.CRYPTO_USER, home)
-    login = kept or credentials(Role.CRYPTO_USER)
+    login = credentials(Role.CRYPTO_USER, home)
     launcher = create_launcher(home, ask_passphrase, login.log_in, options)
     if foreground:
         launcher.serve(_print_variables)

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
@@ -16,14 +17,16 @@ import click
 from bridge.cli.session import login_file
 from bridge.cli.session.cluster_home import find_home
 from bridge.cli.session.command_state import command_state
-from bridge.cli.session.findings import command_place, note_command, note_login, recording_errors
+from bridge.cli.session.findings import command_place, note_command, note_finding, note_login, recording_errors
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
 from bridge.cluster import Cluster
 from bridge.cluster.login_checks import WHICH_HSM, NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.strict_mode import strictness_from_env
+from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.passwords import is_utf_8
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
@@ -52,12 +55,46 @@ class Credentials:
     saved_in: Path | None = None
 
     def log_in(self, session: Session, mfa_signature: bytes | None = None) -> None:
-        """Log in. A saved password that is refused is not tried again.
+        """Log in. A saved password that is refused is not tried again, and never locks the account.
 
         Raises:
             HsmError: as :meth:`Session.login`. With ``PIN_INCORRECT``, the message says where the password came from.
         """
         command_state().has_tried_login = True
+        if self.saved_in is None:
+            self._try(session, mfa_signature)
+            return
+
+        # Commands that run side by side would each try an old password before the first has disabled it.
+        with login_file.locked(self.saved_in):
+            self._require_safe_attempt(session, self.saved_in, has_second_factor=mfa_signature is not None)
+            self._try(session, mfa_signature)
+
+    def _require_safe_attempt(self, session: Session, file: Path, *, has_second_factor: bool) -> None:
+        """Refuse to send a saved password where that must fail, or where one more failure would lock the account."""
+        variable = PASSWORD_VARIABLES[self.role]
+        not_tried = f"The password in {printable(file)} was not tried, because"
+        if encode_password(login_file.read_login(file).get(variable, "")) != self.password:
+            why = f"{not_tried} another command has just changed that file: run this command again."
+            raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why, finding=NO_FINDING)
+
+        for user in session.users():
+            if (user.role, user.name) != (self.role, self.name.lower()):
+                continue
+            if user.mfa and not has_second_factor:
+                why = (
+                    f"{not_tried} the {user.role.value} {user.name!r} has a second factor: in `hsmbridge interactive`, "
+                    f"type `login --username {user.name} --role {user.role.value} mfa-token-sign --token FILE`."
+                )
+                raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why, finding=NO_FINDING)
+            if user.failures == MAX_FAILED_LOGINS - 1:
+                why = (
+                    f"{not_tried} one more wrong password would lock the {user.role.value} {user.name!r}: "
+                    f"set {self._variables} for one command."
+                )
+                raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why, finding=NO_FINDING)
+
+    def _try(self, session: Session, mfa_signature: bytes | None) -> None:
         try:
             session.login(self.role, self.name, self.password, mfa_signature)
         except HsmError as error:
@@ -69,15 +106,18 @@ class Credentials:
             if self.saved_in and is_utf_8(self.password):
                 variable = PASSWORD_VARIABLES[self.role]
                 login_file.disable_password(self.saved_in, variable)
-                variables = variable if self.role is Role.ADMIN else f"{variable} and {USER}"
                 # The HSM's own remedy is to load that very file.
                 why = error.message.partition(WHICH_HSM)[0]
                 raise HsmError(
                     error.code,
                     f"{why} The password came from {printable(self.saved_in)}, and is not tried again: "
-                    f"set {variables}, or write `export {variable}=…` into that file.",
+                    f"set {self._variables}, or write `export {variable}=…` into that file.",
                 ) from None
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
+
+    @property
+    def _variables(self) -> str:
+        return ADMIN_PASSWORD if self.role is Role.ADMIN else f"{PASSWORD} and {USER}"
 
 
 def _variable_of(password: bytes) -> str | None:
@@ -259,7 +299,7 @@ def _delivering_records(session: Session) -> Iterator[None]:
         has_variables = os.environ.get(_PIN) or (os.environ.get(USER) and os.environ.get(PASSWORD))
         if session in state.with_records and has_variables and not state.has_tried_login:
             with suppress(HsmError, click.UsageError):  # the command's own result matters more
-                credentials(Role.CRYPTO_USER).log_in(session)
+                credentials(Role.CRYPTO_USER, None).log_in(session)
 
 
 def bare_session() -> AbstractContextManager[Session]:
@@ -287,9 +327,9 @@ def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session
     with session_without_login() as session:
         if not interactive_session():
             if only and setting(_ROLE).lower() != default.value:
-                login = _own_credentials(default)
+                login = _own_credentials(default, local_home())
             else:
-                login = credentials(default)
+                login = credentials(default, local_home())
             login.log_in(session)
             note_login(session)
         yield session
@@ -306,6 +346,16 @@ def aws_login_role() -> Role | None:
     return Role.CRYPTO_USER
 
 
+def own_login_role() -> Role | None:
+    """Return a role in which a single command can log in without a prompt, and without AWS's variables."""
+    if interactive_session() or tree_cli() or os.environ.get(_PIN):
+        return None
+
+    given = (role for role, variable in PASSWORD_VARIABLES.items() if os.environ.get(variable))
+    kept = (role for role in PASSWORD_VARIABLES if kept_credentials(role, local_home()))
+    return next(chain(given, kept), None)
+
+
 @contextmanager
 def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
     """Log in for one of hsmbridge's own commands; yield the session and the user's name.
@@ -314,7 +364,7 @@ def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None
     """
     with open_session(where or connection()) as session:
         home = home_of(where) if where else local_home()
-        login = kept_credentials(role, home) or _own_credentials(role, where)
+        login = _own_credentials(role, home)
         login.log_in(session)
         yield session, login.name.lower()
 
@@ -340,11 +390,12 @@ def kept_credentials(role: Role, home: Path | None) -> Credentials | None:
     return Credentials(role, name, encode_password(kept[variable]), home / LOGIN)
 
 
-def credentials(default: Role, prefix: str = "") -> Credentials:
-    """Return the login from ``CLOUDHSM_ROLE`` and ``CLOUDHSM_PIN``, or else from hsmbridge's variables or a prompt.
+def credentials(default: Role, home: Path | None, prefix: str = "") -> Credentials:
+    """Return the login from ``CLOUDHSM_ROLE`` and ``CLOUDHSM_PIN``, or else that of hsmbridge's own commands.
 
     Args:
         default: the role if none is set.
+        home: the one whose kept login applies; None if a daemon has the HSM.
         prefix: of both variables; ``DESTINATION_`` for the target of a replication.
 
     Raises:
@@ -365,7 +416,7 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
                 ReturnCode.USER_NOT_LOGGED_IN,
                 f"This command needs a login: set {role_variable}, and {pin_variable} to user:password.",
             )
-        return _own_credentials(role)
+        return _own_credentials(role, home)
 
     name, colon, password = pin.partition(":")
     if not name or not colon:
@@ -373,9 +424,11 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
     return Credentials(role, name, encode_password(password))
 
 
-def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
-    """Return the login of admin, or of the crypto user ``HSM_USER``, from variables or a prompt."""
-    home = home_of(where) if where else local_home()
+def _own_credentials(role: Role, home: Path | None) -> Credentials:
+    """Return the login of admin or of a crypto user: from hsmbridge's variables, the kept login or a prompt."""
+    if kept := kept_credentials(role, home):
+        return kept
+
     variable = PASSWORD_VARIABLES[role]
 
     # `hsmbridge aws --ready` generates the passwords of its cluster, so the user cannot type them.
@@ -407,18 +460,24 @@ def new_password(name: str, option: str | None) -> bytes:
     return encode_password(new)
 
 
-def login_password(role: Role, name: str, option: str | None) -> bytes:
-    """Return the password for a login: from an option, from this user's variables, or typed.
+def named_credentials(session: Session, role: Role, name: str, option: str | None) -> Credentials:
+    """Return a user's login, with the password from an option, this user's variables, the kept login or a prompt.
 
     Raises:
         click.UsageError: if it has to be typed, and there is no terminal.
     """
-    password = option or _password_from_environment(role, name.lower())
-    if password is None:
-        if not is_terminal(sys.stdin):
-            raise click.UsageError("--password is not given, and standard input is not a terminal.")
-        password = click.prompt("Enter password", hide_input=True, err=True)
-    return encode_password(str(password))
+    if password := option or _password_from_environment(role, name.lower()):
+        return Credentials(role, name, encode_password(password))
+
+    kept = kept_credentials(role, local_home())
+    if kept and kept.name.lower() == name.lower():
+        note_finding(session, "own-options", "a login with the kept password")
+        return kept
+
+    if not is_terminal(sys.stdin):
+        raise click.UsageError("--password is not given, and standard input is not a terminal.")
+    typed = click.prompt("Enter password", hide_input=True, err=True)
+    return Credentials(role, name, encode_password(typed))
 
 
 def _password_from_environment(role: Role, name: str) -> str | None:

@@ -5,20 +5,22 @@ from __future__ import annotations
 import errno
 import os
 import re
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 import click
 
-from bridge.cli.session.login_lines import BOM, REFUSED, Line, lines_that_count, obstacle_to, parse_lines, variables_in
+from bridge.cli.session.login_lines import REFUSED, Line, lines_that_count, obstacle_to, parse_lines, variables_in
 from bridge.cli.terminal.files import read
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.locate.rules import RULES
 from bridge.quoting import printable
 from bridge.store.disk.layout import LOGIN
 from bridge.store.disk.private_files import replace_file, write_new
+from bridge.system.locks import PathLock
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
 from bridge.text import (
     WrongEncoding,
@@ -36,7 +38,9 @@ PASSWORD = "HSM_PASSWORD"  # noqa: S105 - likewise
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - likewise
 LOGIN_VARIABLES = (ADMIN_PASSWORD, USER, PASSWORD)
 
-PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
+PASSWORD_VARIABLES = {Role.CRYPTO_USER: PASSWORD, Role.ADMIN: ADMIN_PASSWORD}
+
+_LOCK_PAUSE = 0.02  # seconds
 
 
 @dataclass(frozen=True)
@@ -166,23 +170,6 @@ def unusable_lines(home: Path, names: Iterable[str]) -> list[str]:
     return messages
 
 
-def how_to_load(home: Path) -> str:
-    """Return the advice to load a home's saved login into the user's shell; empty if it has none."""
-    script = SHELL.script(home / LOGIN)
-    if not script.is_file():
-        return ""
-
-    advice = f"`{SHELL.read_script(script)}` sets the login that was kept for this HSM."
-    with suppress(OSError):  # the shell names that error itself
-        if SHELL is POSIX and _confuses_shells(_load(script)):
-            advice += " First save that file in UTF-8, with LF line ends and no BOM: a shell misreads CRLF and a BOM."
-    return advice
-
-
-def _confuses_shells(saved: _Saved) -> bool:
-    return saved.encoding != "utf-8" or saved.text.startswith(BOM) or any(line.has_crlf for line in saved.lines)
-
-
 def first_login(home: Path | None = None) -> dict[str, str]:
     """Return the logins for ``hsmbridge aws --ready``: from ``NAME_FILE`` (secrets), else variables, else the home."""
     files = {}
@@ -209,6 +196,15 @@ def _read_secret(file: Path) -> str:
         return strip_bom_and_newline(decode_text(read(file)))
     except WrongEncoding as error:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{printable(file)} cannot be read: {error}.") from None
+
+
+@contextmanager
+def locked(file: Path) -> Iterator[None]:
+    """Let one command at a time try a password of a saved login."""
+    with closing(PathLock(file)) as lock:
+        while not lock.try_lock():
+            time.sleep(_LOCK_PAUSE)
+        yield
 
 
 def disable_password(file: Path, variable: str) -> None:

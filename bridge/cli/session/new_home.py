@@ -90,7 +90,7 @@ new_home_options = options(
     click.option(
         "--keep-login/--no-keep-login",
         default=None,
-        help="Save the passwords to env.sh in the home, where hsmbridge's own commands find them. The one for "
+        help="Save the passwords to env.sh in the home, where the hsmbridge command finds them. The one for "
         "keystore files is HSMBRIDGE_KEYSTORE_PASSWORD, or else random. By default init asks.",
     ),
     click.option("--unactivated", is_flag=True, help="Set no admin password until `cluster activate`, as AWS does."),

@@ -11,15 +11,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.session.login_file import (
-    LOGIN_VARIABLES,
-    PASSPHRASE,
-    PASSWORD,
-    USER,
-    how_to_load,
-    kept_login,
-    unusable_lines,
-)
+from bridge.cli.session.login_file import LOGIN_VARIABLES, PASSPHRASE, PASSWORD, USER, kept_login, unusable_lines
 from bridge.cli.session.selection import connection, home_of, hsm_home
 from bridge.engine import HsmError
 from bridge.engine.model.passwords import require_password
@@ -95,7 +87,7 @@ def _show_hint_once(hint: str) -> None:
 
 
 def _saved_login_hint(variable: str) -> str:
-    """Return why the kept login lacks a variable, and how to load that login; empty if there is nothing to say."""
+    """Return why the kept login lacks a variable; empty if there is nothing to say."""
     if variable not in (*LOGIN_VARIABLES, KEYSTORE_PASSWORD):
         return ""
     home = _selected_home()
@@ -104,10 +96,7 @@ def _saved_login_hint(variable: str) -> str:
 
     # A crypto user's login needs both lines, whichever is asked for first.
     names = (USER, PASSWORD) if variable in (USER, PASSWORD) else (variable,)
-    sentences = unusable_lines(home, names)
-    if variable in LOGIN_VARIABLES:
-        sentences.append(how_to_load(home))
-    return " ".join(sentences).strip()
+    return " ".join(unusable_lines(home, names))
 
 
 def _selected_home() -> Path | None:

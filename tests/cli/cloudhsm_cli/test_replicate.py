@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from bridge.cli.session.login_file import kept_login, write_login
 from bridge.cluster import Cluster
 from bridge.engine.model.profiles import HsmType
 from bridge.production.collection import collect
@@ -85,6 +86,17 @@ def test_destination_may_have_its_own_password(cli):
     assert cli.refused(KEY).startswith("Cluster two: Wrong password")
     assert "DESTINATION_CLOUDHSM_PIN must be a user" in cli.usage_error(KEY, DESTINATION_CLOUDHSM_PIN="alice")
     cli.ok(KEY, DESTINATION_CLOUDHSM_PIN="alice:other-password")
+
+
+def test_each_cluster_gets_only_its_own_kept_login(home, clone_home, both):
+    cli = Cli(home, both)
+    write_login(home / "env.sh", ALICE)
+    assert "The destination has no kept login: set DESTINATION_CLOUDHSM_ROLE" in cli.usage_error(KEY)
+    assert cli.ok(KEY, DESTINATION_CLOUDHSM_ROLE="crypto-user", DESTINATION_CLOUDHSM_PIN=PIN)
+
+    write_login(clone_home / "env.sh", ALICE | {"HSM_PASSWORD": "an-old-password"})
+    assert f"came from {clone_home / 'env.sh'}, and is not tried again" in cli.refused(KEY)
+    assert kept_login(home) == ALICE
 
 
 def test_terminal_asks_once_for_both_logins(home, both):

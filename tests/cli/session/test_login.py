@@ -72,15 +72,12 @@ def test_missing_or_malformed_variable_is_a_usage_error(home, environment, why):
     assert "secret-password" not in result.output
 
 
-def test_saved_login_is_suggested_when_variables_are_missing(home):
-    (home / "env.sh").touch()
-    hint = f"`. {home}/env.sh` sets the login that was kept for this HSM."
-    assert hint in run(home, {}, "keys").stderr
+def test_a_terminal_asks_for_the_login(home):
     answers = [("Crypto user: ", "alice"), ("Password of crypto user alice: ", PASSWORDS["alice"].decode())]
+
     code, shown = converse(home, {}, ["keys"], answers)
-    assert code == 0
-    assert shown.startswith(f"{hint}\r\nCrypto user: ")
-    assert shown.count(hint) == 1
+
+    assert code == 0, shown
 
 
 def test_single_login_only_checks_the_password(home):

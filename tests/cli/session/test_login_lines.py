@@ -216,13 +216,6 @@ def test_a_file_that_cannot_be_read_is_named(home):
     assert f"{home}/env.sh cannot be read: it is not text" in Cli(home, {}).usage_error("keys")
 
 
-@pytest.mark.parametrize("way", ["crlf", "bom", "semicolon"])
-def test_the_advice_to_load_the_file_says_what_a_shell_would_misread(home, way):
-    (home / "env.sh").write_bytes(WAYS_TO_SAVE[way](login_with(PASSWORD)))
-
-    assert ("with LF line ends" in Cli(home, {}).usage_error("key list")) == (way != "semicolon")
-
-
 @pytest.mark.programs
 def test_the_login_to_the_api_of_aws_names_the_line_that_it_leaves_out(tmp_path):
     home = tmp_path / "home"
