@@ -29,7 +29,7 @@ class Kind(StrEnum):
     WRAPPED_KEY = "a wrapped key"
     MASTER_KEY = "the master key of an HSM"
     DATABASE = "a database"
-    LOGIN = "the kept login of an HSM"
+    LOGIN = "a saved login with passwords"
 
 
 _SNAPSHOTS = (Kind.BACKUP, Kind.MASKED_KEY, Kind.WRAPPED_KEY)
@@ -82,8 +82,22 @@ def refuse_to_replace(path: Path, new: Kind | None = None) -> None:
     )
 
 
-def is_same_file(one: Path, other: Path) -> bool:
-    """Return whether two paths lead to one regular file, which need not exist yet."""
+def refuse_same_file(option: str, path: Path, other_option: str, other_path: Path) -> None:
+    """Check that a command's output is not the file of another of its options. Neither need exist yet.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if both paths lead to one regular file.
+    """
+    if _is_same_file(path, other_path):
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{option} and {other_option} are both the file {path}, which this command would replace: "
+            f"name another file for {option}.",
+            finding=NO_FINDING,
+        )
+
+
+def _is_same_file(one: Path, other: Path) -> bool:
     if is_device(one) or is_device(other):
         return False
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from getpass import getpass
@@ -15,6 +15,7 @@ import click
 
 from bridge.cli.terminal.files import read, write
 from bridge.engine import HsmError
+from bridge.precious_files import refuse_same_file, refuse_to_replace
 from bridge.quoting import message_line
 from bridge.system.streams import is_terminal
 from bridge.text import WrongEncoding, decode_text, lines, require_decoded
@@ -42,6 +43,11 @@ class CommandError(Exception):
 class Arguments(dict[str, str]):
     """The arguments and options of a command, by their names in its syntax. A flag's value is empty."""
 
+    def __init__(self, files: Collection[str]) -> None:
+        """``files`` are the names whose values are files."""
+        super().__init__()
+        self._files = files
+
     def number(self, name: str, default: int = 0) -> int:
         """Return a number, decimal or hexadecimal with ``0x``; ``default`` for an omitted option.
 
@@ -66,7 +72,18 @@ class Arguments(dict[str, str]):
 
     def write(self, name: str, data: bytes, *, private: bool = False) -> None:
         """Write the file that an argument names."""
+        self._refuse_same_file(name)
         write(Path(self[name]), data, private=private)
+
+    def check_output(self, name: str) -> None:
+        """Refuse a file as :meth:`write` will, for a command that changes something else first."""
+        self._refuse_same_file(name)
+        refuse_to_replace(Path(self[name]))
+
+    def _refuse_same_file(self, name: str) -> None:
+        for other in self._files:
+            if other != name and other in self:
+                refuse_same_file(name, Path(self[name]), other, Path(self[other]))
 
 
 def _parse_number(name: str, text: str) -> int:
@@ -97,7 +114,7 @@ class Command(Generic[_Tool]):
         flags = {part["option"] for part in parts if part["option"] and not part["value"]}
         arguments = [part["argument"] for part in parts if part["argument"]]
 
-        args = Arguments()
+        args = Arguments([part["option"] for part in parts if str(part["value"]).endswith("file")])
         position = 0
         while position < len(words):
             word = words[position]

@@ -28,11 +28,12 @@ from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import default_size, new_cluster_strictness
 from bridge.engine.model.profiles import HsmType, Mode
+from bridge.precious_files import Kind, kind_of_file, refuse_same_file, refuse_to_replace
 from bridge.quoting import printable
 from bridge.store import require_no_home
 from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
 from bridge.store.disk.layout import MASTER_KEY, option_for_home, outer_home, strictness_files
-from bridge.store.disk.private_files import require_private
+from bridge.store.disk.private_files import is_device, require_private
 from bridge.store.home.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline
 
@@ -44,7 +45,7 @@ _VARIABLES = ("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE)
 @click.argument("file", type=click.Path(path_type=Path))
 @file_option("--key-file", text="Encrypt with this file instead of a passphrase. A missing file is generated.")
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
-    """Back up the running cluster to FILE. An existing file is replaced.
+    """Back up the running cluster to FILE. An earlier backup there is replaced, but no other file.
 
     It holds users, persistent keys, policies and certificates, but no audit log, configuration file or env.sh. It is
     encrypted with a passphrase or a key file. Keep that, because `restore` needs it.
@@ -59,21 +60,52 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
       hsmbridge cluster backup monday.backup
       hsmbridge cluster backup --key-file backup.key tuesday.backup
     """
+    _check_backup_file(file)
+    if key_file is not None:
+        refuse_same_file("FILE", file, "--key-file", key_file)
+        _check_key_file(key_file)
+
     home = chosen_home()
+    new_key_file = None
     if key_file is None:
         passphrase = ask_secret(_PASSPHRASE, "New passphrase for the backup", new=True)
-    else:
-        if not os.path.exists(key_file):
-            write(key_file, f"{secrets.token_urlsafe(32)}\n".encode(), private=True)
+    elif os.path.exists(key_file):
         passphrase = _read_key_file(key_file)
+    else:
+        passphrase = secrets.token_urlsafe(32)
+        new_key_file = key_file
 
     with open_cluster(home) as cluster, exit_on_signals(), progress_line() as progress:
         snapshot = backups.take(cluster)
+        # After the snapshot, so that a refusal leaves no new key file.
+        if new_key_file is not None:
+            write(new_key_file, f"{passphrase}\n".encode(), private=True)
         write(file, seal(snapshot, passphrase, progress), private=True)
 
     for line in _explain_backup(file, home):
         click.echo(f"hsmbridge: {printable(line)}", err=True)
     return {"backup": str(file), **_backup_json(snapshot)}
+
+
+def _check_backup_file(file: Path) -> None:
+    """Refuse a file with any content but a backup: a key file that the user has made can look like anything."""
+    refuse_to_replace(file, Kind.BACKUP)
+    if not is_device(file) and os.path.isfile(file) and file.stat().st_size and kind_of_file(file) is None:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{file} is no backup, and this command would replace it: name another file for the output.",
+        )
+
+
+def _check_key_file(key_file: Path) -> None:
+    """Refuse a file that has another job: whoever replaces or deletes it would lose this backup too."""
+    kind = kind_of_file(key_file)
+    if kind not in (None, Kind.BACKUP_KEY):
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{key_file} is {kind}, not a key file: "
+            "give --key-file the key file of your other backups, or a new file, and a key is generated.",
+        )
 
 
 def _explain_backup(file: Path, home: Path) -> Iterator[str]:

@@ -18,11 +18,13 @@ from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.options import choice_option, file_option
+from bridge.cli.terminal.output_files import output_option
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.operations.search import describe_keys
 from bridge.pem import blocks, public_key
+from bridge.precious_files import Kind
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}
 _PEM = "pem"
@@ -99,7 +101,9 @@ def _public_key(path: Path, content: bytes, expected: KeyType) -> tuple[bytes, K
 
 @click.command("generate-file", cls=HsmCommand)
 @choice_option("--encoding", [*_REFERENCES, _PEM, _KSP, _MASKED], "Format of the file; see above.")
-@file_option("--path", required=True, metavar="PATH", text="The file; for ksp-key-reference a folder.")
+@output_option(
+    "--path", required=True, metavar="PATH", new=Kind.MASKED_KEY, text="The file; for ksp-key-reference a folder."
+)
 @filter_option(required=False)
 @click.option("--all", "every", is_flag=True, help="For ksp-key-reference: every private key.")
 def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> dict[str, str]:

@@ -14,7 +14,8 @@ from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, random_option_bytes, write
-from bridge.cli.terminal.options import bytes_options, choice_option, file_option, options
+from bridge.cli.terminal.options import bytes_options, choice_option, options
+from bridge.cli.terminal.output_files import output_option
 from bridge.engine import Attribute, KeyType, ObjectClass, Role
 from bridge.engine.model.quorum import KeyQuorum
 
@@ -36,7 +37,7 @@ The unwrapping key needs unwrap=true. A wrapped key has no attributes: you choos
 _WRAP_OPTIONS = options(
     filter_option("--payload-filter"),
     filter_option("--wrapping-filter"),
-    file_option("--path", text="File for the wrapped key."),
+    output_option("--path", text="File for the wrapped key."),
     approval_option("--wrapping-approval", "the use of the wrapping key"),
     approval_option("--payload-approval", "the wrapping of this key"),
 )

@@ -12,7 +12,8 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, f
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.token_files import write_token
 from bridge.cli.session.login import session_with_login, session_without_login
-from bridge.cli.terminal.options import choice_option, file_option
+from bridge.cli.terminal.options import choice_option
+from bridge.cli.terminal.output_files import output_option
 from bridge.engine import Role
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
 from bridge.engine.model.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo
@@ -23,7 +24,7 @@ quorum = group("quorum", "Require several users to approve an operation.", token
 
 @tokens.command("generate")
 @choice_option("--service", Service, "The service that the token is for.")
-@file_option("--token", required=True, text="File for the unsigned token.")
+@output_option("--token", required=True, text="File for the unsigned token.")
 @filter_option(required=False, text="For key-usage and key-management: the key, as for `key list`.")
 def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
     """Make a token, which approvers sign outside the HSM.

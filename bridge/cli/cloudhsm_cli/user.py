@@ -18,6 +18,7 @@ from bridge.cli.session.login_file import renew_login
 from bridge.cli.session.prompts import ask_path
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.options import file_option
+from bridge.cli.terminal.output_files import output_option
 from bridge.engine import Role
 from bridge.engine.limits import APPROVER_KEY_BITS
 from bridge.engine.model.quorum import Approval
@@ -101,7 +102,7 @@ def change_password(
 @click.option(
     "--change-password", metavar="PASSWORD", help="The new password. By default $HSMBRIDGE_NEW_PASSWORD, or a prompt."
 )
-@file_option("--token", text="File for the token that the new key signs.")
+@output_option("--token", text="File for the token that the new key signs.")
 @click.option("--deregister", "--disable", is_flag=True, help="Remove the key; set a password only if one is given.")
 @click.option("--change-quorum", is_flag=True, help="With --deregister: also remove a key that only approves.")
 @approval_option()

@@ -26,6 +26,7 @@ from bridge.cli.session.selection import connection_options
 from bridge.cli.terminal.files import write
 from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option, host_option, options
+from bridge.cli.terminal.output_files import output_option
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
 from bridge.engine.keys.material import PublicKey
 from bridge.engine.keys.parameter_sets import PARAMETER_SETS
@@ -45,7 +46,7 @@ _shared_options = options(
     click.option("--label", required=True, help="Label of the private key: its alias in keytool."),
     click.option("--subject", metavar="NAME", help="Subject, in the format of keytool's -dname; by default CN=LABEL."),
     host_option("For TLS: a name or address of the server; may be repeated."),
-    file_option("--out", text="Write the PEM to FILE, not to standard output."),
+    output_option("--out", text="Write the PEM to FILE, not to standard output."),
 )
 
 

@@ -28,6 +28,7 @@ from bridge.cli.session.login import login_session
 from bridge.cli.session.prompts import ask_passphrase
 from bridge.cli.session.selection import DEFAULT_HSM, cluster_id, home_option
 from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.output_files import OutputOption
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.settings import Settings
@@ -50,6 +51,7 @@ _Update = tuple[ConfigEditor, Callable[[ConfigEditor], object]]
 _FILE_VARIABLES = environment("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG")
 _config_option = click.option(
     "--config",
+    cls=OutputOption,
     metavar="FILE",
     type=click.Path(dir_okay=False, path_type=Path),
     help="The configuration file; by default $HSMBRIDGE_CONFIG, or cloudhsm-jce.cfg in the home.",

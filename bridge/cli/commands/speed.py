@@ -10,6 +10,7 @@ import click
 
 from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.output_files import OutputOption
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.speed import comparison, measurement
 from bridge.speed.comparison import PEERS
@@ -69,7 +70,13 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
     help="Length of a round; by default 1. openssl speed uses whole seconds.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-@click.option("--plot", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", help="Draw an .svg or .png.")
+@click.option(
+    "--plot",
+    cls=OutputOption,
+    type=click.Path(dir_okay=False, path_type=Path),
+    metavar="FILE",
+    help="Draw an .svg or .png.",
+)
 def speed(
     operations: tuple[str, ...],
     size: tuple[int, ...] | None,

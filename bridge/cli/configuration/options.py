@@ -18,6 +18,7 @@ from bridge.cli.session.cluster_addresses import (
 )
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.options import Decorator, VariadicOption, options
+from bridge.cli.terminal.output_files import OutputOption
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.config_check import (
     CLIENT_FILES,
@@ -108,7 +109,7 @@ c_options = options(
 
 logging_options = options(
     _choice("--log-type", "log_type", "Log to a file, or to standard error."),
-    click.option("--log-file", type=click.Path(dir_okay=False, path_type=Path), help="The log file."),
+    click.option("--log-file", cls=OutputOption, type=click.Path(dir_okay=False, path_type=Path), help="The log file."),
     _choice("--log-level", "log_level", "Log messages of this level and of the more serious ones."),
     _choice("--log-rotation", "log_interval", "How often to begin a new log file."),
 )

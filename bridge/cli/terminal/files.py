@@ -13,6 +13,7 @@ from typing import NamedTuple
 import click
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.precious_files import kind_of, refuse_to_replace
 from bridge.store.disk.private_files import is_device, replace_file
 from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, file_bytes, hex_bytes
 
@@ -36,8 +37,11 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
     """Create or replace a file. Only its owner can read a ``private`` one.
 
     Raises:
-        HsmError: ``ARGUMENTS_BAD`` if it cannot be written.
+        HsmError: ``ARGUMENTS_BAD`` if it cannot be written, and as :func:`refuse_to_replace`.
     """
+    if not _has_content(path, data):
+        refuse_to_replace(path, kind_of(data))
+
     try:
         if is_device(path):
             path.write_bytes(data)
@@ -47,6 +51,13 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
             replace_file(Path(os.path.realpath(path)), data, private=private)
     except OSError as error:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be written: {error.strerror}.") from None
+
+
+def _has_content(path: Path, data: bytes) -> bool:
+    try:
+        return not is_device(path) and path.stat().st_size == len(data) and path.read_bytes() == data
+    except OSError:
+        return False
 
 
 def option_bytes(option: str, text: str | None, path: Path | None) -> bytes:

@@ -372,3 +372,38 @@ def test_command_with_extra_words_does_nothing(script):
 def test_generic_secrets_are_longer_than_those_of_sdk_5(script, size, made):
     output = script(f"genSymKey -t 16 -s {size} -l generic")
     assert ("Symmetric Key Created" if made else "1 to 3583 bytes") in output
+
+
+def test_a_private_key_is_exported_again_but_not_over_another(script, tmp_path):
+    first, second = (script.key(f"genECCKeyPair -i 2 -l {label}") for label in ("first", "second"))
+    aes = script.key("genSymKey -t 31 -s 32 -l wrapping")
+    file = tmp_path / "first.key"
+    for _ in range(2):
+        assert SUCCESS in script(f"exportPrivateKey -k {first} -w {aes} -out {file}")
+    before = file.read_bytes()
+
+    for line in (f"exportPrivateKey -k {second} -w {aes}", f"getCaviumPrivKey -k {first}", f"exportPubKey -k {first}"):
+        assert "first.key is a private key" in script(f"{line} -out {file}")
+    assert file.read_bytes() == before
+
+
+def test_a_wrapped_key_is_replaced_only_by_another(script, tmp_path):
+    aes = script.key("genSymKey -t 31 -s 32 -l wrapping")
+    file = tmp_path / "wrapped"
+    for label in ("first", "second"):
+        key = script.key(f"genSymKey -t 31 -s 32 -l {label}")
+        assert SUCCESS in script(f"wrapKey -k {key} -w {aes} -out {file}")
+
+    output = script(f"wrapKey -k {key} -w {aes} -m 10 -noheader -iv_file {tmp_path / 'iv'} -out {file}")
+
+    assert "wrapped is a wrapped key" in output
+    assert not (tmp_path / "iv").exists()
+
+
+def test_a_signature_does_not_replace_its_message(script, tmp_path):
+    key = script.key("genECCKeyPair -i 2 -l signer")
+    file = tmp_path / "message"
+    file.write_bytes(b"hello")
+
+    assert "-out and -f are both the file" in script(f"sign -f {file} -k {key} -m 17 -out {file}")
+    assert file.read_bytes() == b"hello"

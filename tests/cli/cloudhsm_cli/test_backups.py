@@ -77,3 +77,38 @@ def test_the_clone_of_a_protected_cluster_has_its_passphrase(tmp_path):
     answer(run(tmp_path / "home", protected, "cluster", "clone", tmp_path / "clone"))
     assert answer(run(tmp_path / "clone", protected, "cluster", "list"))
     assert run(tmp_path / "clone", {}, "cluster", "list").exit_code == 2
+
+
+@pytest.mark.parametrize(
+    ("key", "target", "why"),
+    [
+        ("tuesday.backup", "backup.key", "backup.key is the key file of a backup"),
+        ("monday.backup", "backup.key", "backup.key is the key file of a backup"),
+        ("tuesday.backup", "own.key", "own.key is no backup"),
+        ("monday.backup", "tuesday.backup", "monday.backup is a backup of a cluster, not a key file"),
+        ("../home/master.key", "tuesday.backup", "is the master key of an HSM, not a key file"),
+        ("new", "./new", "FILE and --key-file are both the file new"),
+    ],
+)
+def test_a_slip_loses_neither_a_key_file_nor_a_backup(cli, tmp_path, monkeypatch, key, target, why):
+    (tmp_path / "work").mkdir()
+    monkeypatch.chdir(tmp_path / "work")
+    cli.ok("cluster backup --key-file backup.key monday.backup")
+    Path("own.key").write_text("a passphrase that the user has chosen")
+    before = {path: path.read_bytes() for path in Path().iterdir()}
+
+    assert why in cli.refused(f"cluster backup --key-file {key} {target}")
+    assert {path: path.read_bytes() for path in Path().iterdir()} == before
+
+
+def test_an_empty_file_takes_a_backup(cli, tmp_path):
+    (tmp_path / "from-mktemp").touch()
+
+    assert cli.ok(f"cluster backup {tmp_path / 'from-mktemp'}", **SEALED)["users"] == 4
+
+
+def test_a_refused_backup_generates_no_key_file(cli, tmp_path):
+    line = f"cluster backup --key-file {tmp_path / 'backup.key'} {tmp_path / 'backup'}"
+
+    assert "There is no HSM" in cli.refused(line, HSMBRIDGE_HOME=str(tmp_path / "missing"))
+    assert [path.name for path in tmp_path.iterdir()] == ["home"]

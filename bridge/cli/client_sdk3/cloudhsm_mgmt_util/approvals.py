@@ -98,6 +98,7 @@ def _register(tool: ManagementTool, args: Arguments) -> None:
 
 def _get_token(tool: ManagementTool, args: Arguments) -> None:
     service = _service(args)
+    args.check_output(_FILE)
 
     if tool.selected is None:
         # In global mode the HSMs of a cluster share the token, so one signature is valid on all.

@@ -79,6 +79,7 @@ def _wrap(tool: KeyTool, args: Arguments) -> str:
 
     if "-noheader" in args:
         if "-iv_file" in args:
+            args.check_output("-out")
             args.write("-iv_file", wrapped[: wrapping.iv_bytes])
         content = wrapped[wrapping.iv_bytes :]
     else:
