@@ -92,7 +92,7 @@ def refuse_same_file(option: str, path: Path, other_option: str, other_path: Pat
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"{option} and {other_option} are both the file {path}, which this command would replace: "
-            f"name another file for {option}.",
+            f"name another file for {option}. Nothing was changed.",
             finding=NO_FINDING,
         )
 

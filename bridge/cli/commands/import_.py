@@ -32,6 +32,7 @@ from bridge.importing.certificates import by_subject, chain_from
 from bridge.importing.entries import Progress, Source, SourceKey, is_placeholder, unique_names
 from bridge.importing.reading import read, unreadable
 from bridge.importing.supported import quoted_list, supported_entries
+from bridge.precious_files import refuse_same_file
 from bridge.quoting import for_shell, printable
 
 
@@ -61,8 +62,10 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     A JKS or JCEKS file whose own password is lost opens with an empty one, if you know the passwords of its keys.
     Nothing then proves that the file is unchanged, so check its certificates.
 
-    Either all keys are imported or none; through a daemon, this holds for each batch of 256. Their aliases become their
-    labels. If the import is interrupted, repeat it.
+    Either all keys are imported or none; through a daemon, this holds for each batch of 256. If the import is
+    interrupted, repeat it.
+
+    Aliases become labels, as the file has them: keytool saves an alias in lower case. Labels are case-sensitive.
 
     keytool and jarsigner read the keystore file with -storetype CloudHSM. An existing file keeps its entries.
 
@@ -72,6 +75,8 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
       hsmbridge import fullchain.pem --keystore keys.p12
     """
     keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
+    refuse_same_file("--keystore", keystore, "FILE", file)
+
     with login_session() as (session, user), progress_line() as progress:
         content = read(file, AskedPasswords(file), progress)
         if content.keys:
@@ -99,6 +104,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     if content.keys:
         kind = "extractable" if extractable else "not extractable"
         click.echo(f"Imported {_count(len(handles), 'key')} for crypto user {user!r}, {kind}.")
+        click.echo(_describe_labels(source, is_chosen=label is not None))
     if content.is_unchecked:
         click.echo(
             f"Without the password of {printable(file)}, nothing shows whether somebody has changed it: "
@@ -107,12 +113,15 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
 
     for why in left_out:
         click.echo(f"Left out: {printable(why)}")
+    if placeholders := [bytes.fromhex(key.alias).decode() for key in content.keys if _is_placeholder_in(file, key)]:
+        click.echo(f"Left out: the certificates of {quoted_list(placeholders)}, whose keys are in an HSM already.")
     for key in source.keys:
         if key.key_type is None and not key.chain:
             click.echo(_certificate_advice(key.alias, file, keystore, search=not left_out))
 
     if content.keys:
         _print_summary(file, keystore, source, imported=len(handles))
+        click.echo(_explain_source(file, whole, source, is_complete=not (left_out or placeholders)))
     else:
         written = _count(source.certificates, "certificate")
         click.echo(f"Wrote {written} of {quoted_list(source.chains)} to {printable(keystore)}.")
@@ -139,9 +148,25 @@ def _print_summary(file: Path, keystore: Path, source: Source, *, imported: int)
         click.echo(f"{_count(existing, 'key')} of {printable(file)} had been imported before.")
     if source.certificates:
         click.echo(f"Wrote {_count(source.certificates, 'certificate')} to {printable(keystore)}.")
-    click.echo(
-        f"{printable(file)} still holds the keys, outside the HSM: delete it when you have checked the new ones."
-    )
+
+
+def _describe_labels(source: Source, *, is_chosen: bool) -> str:
+    """Name the labels. A keystore finds an alias in any case, so users may know it in another than the file has."""
+    labels = quoted_list(key.alias for key in source.keys)
+    text = f"The label is {labels}." if len(source.keys) == 1 else f"The labels are {labels}."
+    if is_chosen or all(key.is_nameless for key in source.keys):
+        return text
+    return f"{text} Unlike a keystore's aliases, labels are case-sensitive."
+
+
+def _explain_source(file: Path, whole: Source, imported: Source, *, is_complete: bool) -> str:
+    """Say what the file still holds. Never advise deleting it: a real cluster gets its keys only from there."""
+    labels = {key.alias for key in imported.keys}
+    if skipped := [key.alias for key in whole.keys if key.alias not in labels]:
+        return f"Keep {printable(file)}: it may have the only copy of {quoted_list(skipped)}, which the HSM lacks."
+    if not is_complete:
+        return f"Keep {printable(file)}: it may have the only copy of the certificates that were left out."
+    return f"{printable(file)} still holds the keys, outside the HSM, so keep it safe."
 
 
 def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool) -> str:
@@ -191,8 +216,12 @@ def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | N
     return Source(list(keys.values()), {})
 
 
+def _is_placeholder_in(file: Path, key: SourceKey) -> bool:
+    return key.alias != file.stem and is_placeholder(key)
+
+
 def _assign_labels(file: Path, source: Source, label: str | None) -> Source:
-    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not is_placeholder(key)])
+    source = replace(source, keys=[key for key in source.keys if not _is_placeholder_in(file, key)])
     if not source.keys:
         raise unreadable(file, "it is a CloudHSM keystore file, whose keys are only placeholders for those in an HSM")
 

@@ -5,10 +5,12 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from jpype import JClass, JString
 
 from bridge.jvm import find_jdk
+from bridge.jvm.keystores import load_keystore
 from support.cli.importer import STORE_PASSWORD, chains, der, public_key
-from support.cli.stock import PASSWORD, shell
+from support.cli.stock import PASSWORD, private_entry, secret_entry, shell, write_keystore
 from support.needs import needs
 
 pytestmark = pytest.mark.programs
@@ -96,6 +98,8 @@ def test_unsupported_entries_are_skipped_on_request(importer):
 
     output = importer.imports("all --skip-unsupported")
     assert not [reason for reason in reasons if f"Left out: {reason}" not in output]
+    assert "The labels are 'all', 'all-3'.\n" in output
+    assert output.endswith("Keep all: it may have the only copy of 'all-2', which the HSM lacks.\n")
     assert importer.keys().keys() == {"all", "all-3"}
     assert chains().keys() == {"all-3"}
     _, self_signed, request = advice(output.partition("Key 'all' has no certificate from this file")[2])
@@ -156,3 +160,50 @@ def test_real_key_among_placeholders_is_imported_and_no_placeholder_signs(import
     signed = importer.jdk_tool(f"jarsigner -keystore mixed.p12 app.jar {b'chain'.hex()}")
     assert signed.returncode == 1
     assert "The entry 636861696e only stands in for a key of the HSM. With -storetype CloudHSM" in signed.stderr
+
+
+def test_a_key_that_is_left_out_is_named_also_by_a_second_run(importer):
+    write_keystore("old", "JCEKS", {"ec": private_entry("ec"), "fish": secret_entry("Blowfish", 128)}, {})
+
+    for _ in range(2):
+        output = importer.imports("old --skip-unsupported")
+        assert output.endswith("Keep old: it may have the only copy of 'fish', which the HSM lacks.\n")
+
+
+def test_a_file_whose_certificate_is_left_out_is_to_be_kept(importer):
+    shell("cat ec.key rsa.pem >mixed")
+
+    output = importer.imports("mixed --skip-unsupported")
+
+    assert output.endswith("Keep mixed: it may have the only copy of the certificates that were left out.\n")
+
+
+def test_the_certificates_of_placeholders_are_named_as_left_out(importer):
+    importer.imports("named.p12")
+    store = load_keystore("PKCS12", Path("keys.p12").read_bytes(), STORE_PASSWORD)
+    key, _, chain = private_entry("ec")
+    password = JString(STORE_PASSWORD).toCharArray()
+    store.setKeyEntry("software", key, password, chain)
+    with JClass("java.io.FileOutputStream")(str(Path("mixed.p12").absolute())) as file:
+        store.store(file, password)
+
+    output = importer.imports("mixed.p12", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
+
+    assert "Left out: the certificates of 'server', whose keys are in an HSM already.\n" in output
+    assert "Keep mixed.p12: " in output
+
+
+@pytest.mark.parametrize("kind", ["JKS", "PKCS12"])
+def test_the_label_of_an_alias_is_named(importer, kind):
+    write_keystore("old", kind, {"ReleaseKey": private_entry("ec")}, {})
+
+    output = importer.imports("old")
+    assert "The label is 'releasekey'. Unlike a keystore's aliases, labels are case-sensitive.\n" in output
+    assert "delete" not in output
+
+    assert "The label is 'ReleaseKey'.\n" in importer.imports("old --label ReleaseKey")
+    assert importer.keys().keys() == {"releasekey", "ReleaseKey"}
+
+
+def test_the_source_is_not_the_keystore_file(importer):
+    importer.refuses("named.p12 --keystore ./named.p12", "--keystore and FILE are both the file named.p12")
