@@ -37,7 +37,8 @@ _ENVIRONMENT = environment(
     "HSMBRIDGE_KEYSTORE_PASSWORD",
 )
 
-_EPILOG = f"""`hsmbridge COMMAND --help` explains a command and its variables.
+_EPILOG = f"""`hsmbridge COMMAND --help` explains a command and its variables. If they give no login, the command uses
+the one that `hsmbridge init` has kept.
 
 Exit codes:
   0   done

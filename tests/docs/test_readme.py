@@ -49,7 +49,7 @@ def test_the_java_lines_create_a_key_with_their_attributes(java):
             f'{java} -cp "$(hsmbridge jar):." Main',
             "hsmbridge report --check",
         )
-        listed = json.loads(newcomer.types(GO_ON, "hsmbridge key list --verbose"))
+        listed = json.loads(newcomer.types("hsmbridge key list --verbose"))
 
     (key,) = listed["data"]["matched_keys"]
     expected = {"label": "orders", "key-length-bytes": 32, "token": True, "extractable": False}

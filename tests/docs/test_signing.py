@@ -22,8 +22,8 @@ from support.needs import needs
 
 pytestmark = pytest.mark.programs
 
-INIT, LOGIN, KEY, REQUEST, CA, IMPORT, SIGN, VERIFY, PLAIN_SIGN = steps("docs/java/sign-jars.md")
-_, _, BUILD_KEY = steps("docs/java/sign-in-builds.md")
+INIT, KEY, REQUEST, CA, IMPORT, SIGN, VERIFY, LOGIN, PLAIN_SIGN = steps("docs/java/sign-jars.md")
+_, BUILD_KEY, _ = steps("docs/java/sign-in-builds.md")
 ROTATION = [step for step in steps("docs/java/rotate-keys.md") if not step.creates_the_hsm]
 
 GRADLE_FILES = {"build.gradle": block("sign-in-groovy"), "build.gradle.kts": block("sign-in-kotlin")}
@@ -74,7 +74,7 @@ def type_gradle(follower: Reader, *options: str, logged_in: bool = True, exit_co
 @pytest.fixture
 def gradle_user(follower: Reader) -> Iterator[Reader]:
     """Somebody who has the page's key, and a project without a build file. Gradle's daemon ends with the test."""
-    follower.types(LOGIN, BUILD_KEY, "mkdir -p src/main/java", "echo 'class App {}' >src/main/java/App.java")
+    follower.types(BUILD_KEY, "mkdir -p src/main/java", "echo 'class App {}' >src/main/java/App.java")
     (follower.folder / "settings.gradle").write_text("rootProject.name = 'app'\n")
     yield follower
 
@@ -98,7 +98,7 @@ def pom_with(plugin: str) -> str:
 
 def public_key(follower: Reader, label: str):
     export = f"hsmbridge key generate-file --encoding pem --path {label} --filter attr.label={label}"
-    follower.types(LOGIN, export)
+    follower.types(export)
     return load_pem_public_key((follower.folder / label).read_bytes())
 
 
@@ -108,9 +108,9 @@ def signature_and_data(token: str) -> tuple[bytes, bytes]:
 
 
 def test_repeating_the_steps_renews_the_certificate(follower):
-    follower.types(LOGIN, KEY, REQUEST, CA, IMPORT)
+    follower.types(KEY, REQUEST, CA, IMPORT)
 
-    follower.types(LOGIN, REQUEST, CA, f"{IMPORT.script.rstrip()} --replace", SIGN, VERIFY)
+    follower.types(REQUEST, CA, f"{IMPORT.script.rstrip()} --replace", SIGN, VERIFY)
 
 
 def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
@@ -129,7 +129,7 @@ def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
 
 
 def test_keytool_cannot_request_or_import_the_first_certificate(follower):
-    follower.types(LOGIN, KEY, REQUEST, CA, "cat ca-reply.pem signing-ca.pem >chain.pem")
+    follower.types(KEY, REQUEST, CA, "cat ca-reply.pem signing-ca.pem >chain.pem")
     keytool = f"{PLAIN_KEYTOOL} {CERTIFICATES}"
     follower.types(LOGIN, f"{keytool} -importcert -noprompt -alias ca -file signing-ca.pem")
     message = "code-signer has no public key (certificate)"
@@ -154,7 +154,7 @@ def test_the_java_program_replaces_the_commands_that_production_lacks(follower):
 
 def test_the_java_program_refuses_the_certificate_of_another_key(follower):
     copy_the_program(follower)
-    follower.types(LOGIN, KEY, REQUEST, CA, "cp signing-ca.pem ca-reply.pem")
+    follower.types(KEY, REQUEST, CA, "cp signing-ca.pem ca-reply.pem")
 
     output = follower.types(LOGIN, f"! ({block('import-in-java').text}) 2>&1")
 
@@ -233,7 +233,7 @@ def test_gradles_daemon_and_caches_follow_the_login_and_the_keystore(gradle_user
 
 @needs("mvn")
 def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
-    follower.types(LOGIN, BUILD_KEY)
+    follower.types(BUILD_KEY)
     (follower.folder / "pom.xml").write_text(pom_with(block("jarsigner-plugin").text))
 
     log = type_maven(follower, block("jarsigner-plugin-build"), "-X")
@@ -248,9 +248,9 @@ def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
 @needs("mvn")
 def test_nimbus_signs_valid_tokens_in_the_strict_mode(follower):
     type_maven(follower, block("jwt-library"))
-    follower.types(LOGIN, block("jwt-keys").text, Step(block("jwt-program")))
+    follower.types(block("jwt-keys").text, Step(block("jwt-program")))
 
-    output = follower.types(LOGIN, block("jwt-run").text, "hsmbridge report --check")
+    output = follower.types(block("jwt-run").text, "hsmbridge report --check")
 
     block("jwt-output").assert_shows(output)
     assert "Nothing was used that AWS is known to refuse." in output
@@ -271,7 +271,7 @@ def test_both_mistakes_with_es256_are_found(follower):
     program = program.replace(end_of_main, p1363 + end_of_main, 1)
     (follower.folder / "Jwts.java").write_text(program)
 
-    output = follower.types(LOGIN, block("jwt-keys").text, f"! ({block('jwt-run').text}hsmbridge report --check) 2>&1")
+    output = follower.types(block("jwt-keys").text, f"! ({block('jwt-run').text}hsmbridge report --check) 2>&1")
 
     assert "NoSuchAlgorithmException: no such algorithm: SHA256withECDSAinP1363Format" in output
     assert "provider-by-key-ec" in output
