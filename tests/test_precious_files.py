@@ -43,6 +43,15 @@ def test_files_of_openssl_and_the_jdk(stock, tmp_path):
     assert {name: kind_of((folder / name).read_bytes()) for name in expected} == expected
 
 
+@pytest.mark.parametrize(
+    "beginning",
+    ["0000000200000014d66ab5ce0c39933f2c8e44e8ce8a8550", "3082028d308201cf30819506092a864886f70d01050d3081"],
+    ids=["BKS", "BCFKS"],
+)
+def test_keystores_as_bouncy_castle_begins_them(beginning):
+    assert kind_of(bytes.fromhex(beginning)) is Kind.KEYSTORE
+
+
 def test_a_key_in_another_encoding_or_with_a_cut_end(stock):
     assert kind_of((stock / "rsa.key").read_text().encode("utf-16")) is Kind.PRIVATE_KEY
     assert kind_of((stock / "named.p12").read_bytes()[:100]) is Kind.KEYSTORE

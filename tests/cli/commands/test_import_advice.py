@@ -5,10 +5,8 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from jpype import JClass, JString
 
 from bridge.jvm import find_jdk
-from bridge.jvm.keystores import load_keystore
 from support.cli.importer import STORE_PASSWORD, chains, der, public_key
 from support.cli.stock import PASSWORD, private_entry, secret_entry, shell, write_keystore
 from support.needs import needs
@@ -155,7 +153,9 @@ def test_real_key_among_placeholders_is_imported_and_no_placeholder_signs(import
     Path("keys.p12").rename("mixed.p12")
     keytool = f"'{find_jdk()}/bin/keytool' -J-XX:TieredStopAtLevel=1 -storepass {STORE_PASSWORD}"
     shell(f"{keytool} -genkeypair -alias oops -keyalg EC -dname CN=x -keystore mixed.p12")
-    importer.imports("mixed.p12", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
+    output = importer.imports("mixed.p12", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
+    assert "Left out: the certificates of 'chain', whose keys are in an HSM already.\nWrote 1 certificate" in output
+    assert "Keep mixed.p12: " in output
     assert importer.keys().keys() == {"chain", "oops"}
     signed = importer.jdk_tool(f"jarsigner -keystore mixed.p12 app.jar {b'chain'.hex()}")
     assert signed.returncode == 1
@@ -176,21 +176,6 @@ def test_a_file_whose_certificate_is_left_out_is_to_be_kept(importer):
     output = importer.imports("mixed --skip-unsupported")
 
     assert output.endswith("Keep mixed: it may have the only copy of the certificates that were left out.\n")
-
-
-def test_the_certificates_of_placeholders_are_named_as_left_out(importer):
-    importer.imports("named.p12")
-    store = load_keystore("PKCS12", Path("keys.p12").read_bytes(), STORE_PASSWORD)
-    key, _, chain = private_entry("ec")
-    password = JString(STORE_PASSWORD).toCharArray()
-    store.setKeyEntry("software", key, password, chain)
-    with JClass("java.io.FileOutputStream")(str(Path("mixed.p12").absolute())) as file:
-        store.store(file, password)
-
-    output = importer.imports("mixed.p12", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
-
-    assert "Left out: the certificates of 'server', whose keys are in an HSM already.\n" in output
-    assert "Keep mixed.p12: " in output
 
 
 @pytest.mark.parametrize("kind", ["JKS", "PKCS12"])
