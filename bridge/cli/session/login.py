@@ -320,7 +320,7 @@ def session_without_login() -> Iterator[Session]:
 
 @contextmanager
 def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session]:
-    """Provide the interactive session as it is, or else a new one that is logged in.
+    """Provide a session that is logged in: the interactive one, or else a new one.
 
     The role is ``default`` unless the environment names one. With ``only``, a login with another role is ignored.
     """
@@ -332,6 +332,9 @@ def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session
                 login = credentials(default, local_home())
             login.log_in(session)
             note_login(session)
+        elif aws_login_role() is None:  # the HSM's own remedy names variables, which log nobody in here
+            why = f"No user is logged in to this session: log in with `login --username NAME --role {default.value}`."
+            raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why)
         yield session
 
 

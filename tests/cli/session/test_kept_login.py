@@ -72,7 +72,7 @@ def test_a_role_alone_chooses_among_the_kept_users(cli):
 
 def test_interactive_mode_uses_it_between_login_and_logout(cli):
     with dialogue(cli.home, {}) as session:
-        assert "No user is logged in" in session.refused("key list")
+        assert "log in with `login --username NAME --role crypto-user`" in session.refused("key list")
         session.done(LOGIN)
         session.done("key list")
         session.done("logout")
