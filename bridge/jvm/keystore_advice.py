@@ -2,29 +2,23 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from enum import Enum, auto
-from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine import ObjectClass
+from bridge.engine import HsmError, ObjectClass, ReturnCode
 from bridge.jvm.keystore_view import Key, KeystoreView
 from bridge.jvm.keystores import is_signed_by, public_key_in, read_certificates
-from bridge.jvm.tool_call import NO_FILE, SIGN, ToolCall
+from bridge.jvm.tool_call import NO_FILE, SIGNING_COMMANDS, ToolCall, regular_file_bytes
 from bridge.jvm.tool_remedies import Remedies
 from bridge.quoting import printable, some_labels
-from bridge.text import MAX_FILE_BYTES, file_bytes
-
-NEEDS_KEY = (SIGN, "-certreq", "-selfcert", "-gencert", "-gencrl")
 
 
 class When(Enum):
     """When an advice is printed, as in ``io.hsmbridge.launcher.ToolAdvice``."""
 
     ALWAYS = auto()
-    KEYTOOL_FAILS = auto()
+    ON_FAILURE = auto()
     JARSIGNER_LACKS_ALIAS = auto()
     JARSIGNER_CANNOT_CONNECT = auto()
 
@@ -33,15 +27,7 @@ class Advice(NamedTuple):
     """A rule, and its remedy."""
 
     text: str
-    when: When = When.ALWAYS
-
-
-def regular_file_bytes(file: str) -> bytes:
-    """Return the bytes of a regular file; none of anything else, such as a pipe that the tool must read."""
-    with suppress(OSError):
-        if os.path.isfile(file):
-            return file_bytes(Path(file), MAX_FILE_BYTES)
-    return b""
+    when: When = When.ON_FAILURE
 
 
 class KeystoreAdviser:
@@ -61,9 +47,15 @@ class KeystoreAdviser:
         self._keys = [key for key in self._labelled if key.object_class is not ObjectClass.PUBLIC_KEY]
 
     def advice(self) -> Iterable[Advice]:
-        """Return the advice; none if the command does what its user expects."""
+        """Return the advice; none if the command does what its user expects.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the tool would report a success for what it has not done.
+        """
         match self._call.command:
-            case command if command in NEEDS_KEY and self._alias:
+            case _ if "-certchain" in self._call.options and len(self._keys) == 1:
+                self._check_chain(self._keys[0])
+            case command if command in SIGNING_COMMANDS and self._alias:
                 return self._on_use()
             case "-exportcert" if self._keys or not self._certificate:
                 return self._on_use()
@@ -81,6 +73,21 @@ class KeystoreAdviser:
                 return self._on_export()
         return ()
 
+    def _check_chain(self, key: Key) -> None:
+        chain = read_certificates(regular_file_bytes(self._call.options["-certchain"]))
+        public_keys = [public_key_in(certificate) for certificate in chain]
+        if not chain or not key.public_key or public_keys[0] == key.public_key:
+            return
+
+        remedy = "Give the file that begins with this key's certificate."
+        if key.public_key in public_keys:
+            remedy = f"The key's is number {public_keys.index(key.public_key) + 1}: put it first, before its CAs."
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"The first certificate of -certchain does not belong to the key {self._name}, so nobody could verify "
+            f"the jar. {remedy} Nothing was signed.",
+        )
+
     def _on_use(self) -> Iterator[Advice]:
         """Say why the alias is not a private key with its certificate."""
         remedies = self._remedies
@@ -96,10 +103,11 @@ class KeystoreAdviser:
         elif self._labelled:
             yield Advice(self._public_key())
         else:
-            yield Advice(
-                f"{remedies.list_keys()} lists the keys of the HSM. An alias is a key's label, in the same letter "
-                f"case, and this user sees none with the label {self._name}."
-            )
+            keys = self._view.of_class(ObjectClass.PRIVATE_KEY)
+            similar = [key for key in keys if key.label.casefold() == self._alias.casefold()]
+            remedy = f"Use {_named(similar)}." if similar else f"{remedies.list_keys()} lists the keys of the HSM."
+            rule = "An alias is a key's label, in the same letter case"
+            yield Advice(f"{rule}, and this user sees no key with the label {self._name}. {remedy}")
 
     def _on_shared_label(self) -> Iterator[Advice]:
         for key in self._labelled:
@@ -117,7 +125,8 @@ class KeystoreAdviser:
         return self._certificate is not None
 
     def _no_certificate(self) -> str:
-        why = f"The key {self._name} is in the HSM, but {self._call.tool} needs its certificate in {self._file}."
+        place = "a keystore file" if self._call.keystore.file == NO_FILE else self._file
+        why = f"The key {self._name} is in the HSM, but {self._call.tool} needs its certificate in {place}."
         if self._is_taken:
             why += " The one under this alias is for another key."
         return why
@@ -155,10 +164,14 @@ class KeystoreAdviser:
         if waiting and self._alias not in owners:
             label = waiting[0]
             install = self._remedies.install(file, label, replace=self._view.certificate(label) is not None)
-            yield Advice(
-                f"This certificate is for the key {_quoted(label)}, which does not get it under the alias "
-                f"{self._name}. {install} gives it to that key."
+            why = (
+                f"This certificate is for the key {_quoted(label)}, which does not get it under the alias {self._name}."
             )
+            text = f"{why} {install} gives it to that key."
+            # Under another name it is a trusted certificate, but other types of keystore ignore an alias's case.
+            if label.casefold() == self._alias.casefold():
+                raise HsmError(ReturnCode.ARGUMENTS_BAD, text)
+            yield Advice(text, When.ALWAYS)
         elif not self._keys:
             if self._labelled and not self._certificate:
                 yield Advice(f"Nothing was imported. {self._public_key()}")
@@ -171,7 +184,7 @@ class KeystoreAdviser:
         elif len(reply) == 1:
             trust = self._remedies.trust("ca.pem")
             rule = f"The reply has one certificate, so keytool needs those of its CAs in {self._file}."
-            yield Advice(f"{rule} First add each, under an alias of its own: {trust}.", When.KEYTOOL_FAILS)
+            yield Advice(f"{rule} First add each, under an alias of its own: {trust}.")
 
     def _on_new_key(self) -> Iterator[Advice]:
         if self._certificate and not self._keys:
@@ -179,7 +192,11 @@ class KeystoreAdviser:
         elif self._labelled:
             why = f"The HSM has a key with the label {self._name}, which is an alias in every CloudHSM keystore."
             remedy = "Give a new key another alias."
-            if any(key.object_class is ObjectClass.PRIVATE_KEY for key in self._keys):
+            if any(map(_lacks_certificate, self._keys)):
+                remedy += (
+                    f" This one lacks its certificate. {self._remedies.certify(self._alias, replace=self._is_taken)}"
+                )
+            elif any(key.is_certified for key in self._keys):
                 remedy += f" To renew only the certificate, make a request with {self._request()}."
             yield Advice(f"{why} {remedy}")
 
@@ -203,20 +220,23 @@ class KeystoreAdviser:
             if self._certificate and key.is_certified:
                 yield Advice(f"When the key is gone, repeat this command to remove its certificate from {self._file}.")
             if key.public_key and (public := self._view.half_of(key.public_key, ObjectClass.PUBLIC_KEY)):
-                yield Advice(f"Its public key stays until you run {remedies.delete_key(public)}.", When.KEYTOOL_FAILS)
+                yield Advice(f"Its public key stays until you run {remedies.delete_key(public)}.")
         elif self._labelled and not self._certificate:
             delete = remedies.delete_key(self._labelled[0])
-            yield Advice(f"The public key {self._name} stays, because keytool deletes no key of the HSM. Use {delete}.")
+            why = f"The public key {self._name} stays, because keytool deletes no key of the HSM. Use {delete}."
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
 
     def _on_list(self) -> Iterator[Advice]:
         keys = self._view.of_class(ObjectClass.PRIVATE_KEY)
         if bare := [key for key in keys if key.label and not key.is_certified]:
             label = bare[0].label
             certify = self._remedies.self_sign(label, replace=self._view.certificate(label) is not None)
-            yield Advice(f"jarsigner cannot use {_named(bare)} without a certificate in this file; {certify} adds one.")
+            yield Advice(f"This file has no certificate for {_named(bare)}; {certify} adds one.", When.ALWAYS)
         if unlabelled := [key for key in keys if not key.label]:
             relabel = self._remedies.relabel(unlabelled[0], "NEW")
-            yield Advice(f"The list lacks private keys without a label. The first gets one with {relabel}.")
+            yield Advice(
+                f"The list lacks private keys without a label. The first gets one with {relabel}.", When.ALWAYS
+            )
 
     def _on_export(self) -> Iterator[Advice]:
         keys = self._keys

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -64,8 +65,8 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
 class KeyStoreFile:
     """A CloudHSM keystore file in the provider's format."""
 
-    def __init__(self, content: bytes | None, password: str) -> None:
-        """Read a file's content; None begins a new one.
+    def __init__(self, content: bytes | None, password: str | None) -> None:
+        """Read a file's content; None begins a new one. With None for the password, it is written without one.
 
         Raises:
             ValueError: if it is no such file. The message is a sentence.
@@ -106,13 +107,29 @@ class KeyStoreFile:
             return bytes(self._file.write(_characters(self._password)))
 
 
-def opens(content: bytes, password: str) -> bool:
-    """Return whether a password opens a CloudHSM keystore file. Any password opens a file without one."""
+def refuses(content: bytes, password: str) -> bool:
+    """Return whether a password is wrong for a CloudHSM keystore file; False if the file has another fault."""
     try:
         KeyStoreFile(content, password)
+    except WrongPassword:
+        return True
+    except ValueError:
+        return False
+    return False
+
+
+def lacks_password(content: bytes) -> bool:
+    """Return whether a CloudHSM keystore file has no password, and so opens with any."""
+    try:
+        KeyStoreFile(content, secrets.token_hex())
     except (WrongPassword, ValueError):
         return False
     return True
+
+
+def has_marks(content: bytes, password: str) -> bool:
+    """Return whether hsmbridge has written a file as a CloudHSM keystore. Most files tell it without their password."""
+    return bool(jpype.JClass("io.hsmbridge.spi.KeyStoreFile").hasMarks(content, _characters(password)))
 
 
 def _certificate(der: bytes) -> Any:
@@ -146,7 +163,9 @@ def entry_key(store: Any, alias: str, password: str) -> Any:
         return None
 
 
-def _characters(password: str) -> Any:
+def _characters(password: str | None) -> Any:
+    if password is None:
+        return None
     return jpype.JString(password).toCharArray()
 
 

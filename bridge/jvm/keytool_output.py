@@ -8,6 +8,7 @@ from __future__ import annotations
 import itertools
 import os
 import shutil
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -15,8 +16,10 @@ from typing import Any
 import jpype
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.jvm.keystores import lacks_password
 from bridge.jvm.shared_file import SharedFile, changed_meanwhile, shared_file
-from bridge.jvm.tool_call import NO_FILE, WRITING_COMMANDS, ToolCall
+from bridge.jvm.tool_call import NO_FILE, SIGN, WRITING_COMMANDS, ToolCall
+from bridge.precious_files import refuse_to_replace
 from bridge.store.disk.private_files import is_device
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
@@ -35,23 +38,26 @@ class KeytoolOutput:
     Attributes:
         arguments: keytool's, with the draft in place of the file.
         has_keystore: whether there is a draft of a keystore, and not of a certificate or the like.
-        before: the content of a keystore file that the draft is based on; None if there is no such file.
-        after: the file's content once it has been replaced.
     """
 
-    def __init__(self, call: ToolCall, stack: ExitStack) -> None:
-        """Make the draft, if the command writes a file. ``stack`` removes it, and releases the file's lock.
+    def __init__(self, call: ToolCall, stack: ExitStack, on_store: Callable[[], None]) -> None:
+        """Make the draft, if the command writes a file.
+
+        Args:
+            stack: removes the draft, and releases the file's lock.
+            on_store: is called before a CloudHSM keystore makes its new keys persistent.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if a draft does not fit on the disk.
         """
         self.arguments = list(call.arguments)
         self.has_keystore = False
-        self.before: bytes | None = None
-        self.after: bytes | None = None
+        self._before: bytes | None = None  # the content of the keystore file that the draft is based on
         self._stack = stack
+        self._on_store = on_store
         self._file: SharedFile | None = None
         self._backup: str | None = None
+        self._keeps_password = call.command != "-storepasswd"
 
         option = _OUTPUT_OPTIONS.get(call.command, "")
         self._name = _keystore_file(call) if option == _KEYSTORE else call.options.get(option, "")
@@ -81,9 +87,9 @@ class KeytoolOutput:
 
         if self.has_keystore:
             jpype.JClass("io.hsmbridge.spi.KeyStoreMerge").listen(lambda merge: self._merge(file, merge))
-            self.before = _content(file.path)
-        if self.before is not None:
-            self._draft.write_bytes(self.before)
+            self._before = _content(file.path)
+        if self._before is not None:
+            self._draft.write_bytes(self._before)
             os.utime(self._draft, (0, 0))  # changes when keytool writes
 
     def _prepare_backup(self) -> None:
@@ -109,37 +115,52 @@ class KeytoolOutput:
             return self._write_error(error).message
 
         # A conversion begins with an empty keystore, so it would leave the others' entries unconverted.
-        if newer != self.before and (self._backup or not merge.apply(self.before, newer)):
+        if newer != self._before and (self._backup or not merge.apply(self._before, newer)):
             return changed_meanwhile(self._name)
-        self.before = newer
+        self._before = newer
+
+        if newer is not None and self._keeps_password and lacks_password(newer):
+            merge.dropPassword()
+        self._on_store()
         return None
 
-    def publish(self) -> None:
-        """Replace the file with the draft, if keytool has written it.
+    def publish(self) -> bool:
+        """Replace the file with the draft; return False if keytool has not written one.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the file cannot be written, or is a keystore that another program has
                 changed. It is then unchanged.
         """
         if self._file is None or not self._draft.exists() or not self._draft.stat().st_mtime:
-            return
+            return False
 
         content = self._draft.read_bytes()
         self._draft.unlink()
         try:
             with self._file.staged(content, private=False) as put, self._file.lock:
-                if self.has_keystore and _content(self._file.path) != self.before:
+                if self.has_keystore and _content(self._file.path) != self._before:
                     raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(self._name))
                 if self._backup:
                     shutil.copy(self._file.path, self._backup)
                 put()
         except OSError as error:
             raise self._write_error(error) from None
-        self.after = content
+        return True
 
     def _write_error(self, error: OSError) -> HsmError:
         why = f"{self._name} cannot be written: {error.strerror}. It is unchanged."
         return HsmError(ReturnCode.FUNCTION_FAILED, why)
+
+
+def refuse_precious_output(call: ToolCall) -> None:
+    """Refuse to write a certificate, a request or a jar over a key, a keystore or a backup.
+
+    Raises:
+        HsmError: as :func:`refuse_to_replace`.
+    """
+    option = "-signedjar" if call.command == SIGN else _OUTPUT_OPTIONS.get(call.command, _KEYSTORE)
+    if option != _KEYSTORE and option in call.options:
+        refuse_to_replace(Path(call.options[option]))
 
 
 def is_writable(name: str) -> bool:

@@ -1,64 +1,83 @@
 """Explain the rules of a CloudHSM keystore where keytool and jarsigner mislead, or say nothing.
 
-The advice follows from the command, and from what the keystore holds before it runs. The tools' own output and exit
-codes stay as they are.
+The advice follows from the command, and from what the keystore holds before it runs.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
+import sys
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import Any
 
 import jpype
 
-from bridge.engine import HsmError, ReturnCode
-from bridge.jvm.keystore_advice import NEEDS_KEY, Advice, KeystoreAdviser, When, regular_file_bytes
+from bridge.engine import HsmError
+from bridge.jvm.keystore_advice import Advice, KeystoreAdviser, When
 from bridge.jvm.keystore_view import KeystoreView
-from bridge.jvm.tool_call import GENERATING_COMMANDS, SIGN, ToolCall
+from bridge.jvm.tool_call import GENERATING_COMMANDS, SIGN, SIGNING_COMMANDS, ToolCall
 from bridge.jvm.tool_remedies import Remedies
+from bridge.jvm.tool_store_type import is_cloudhsm_file
 from bridge.quoting import printable
 
-_STORE_TYPE_ADVICE = "With -storetype CloudHSM jarsigner finds the keys of the HSM."
 
+class ToolAdvice:
+    """Has advice printed when the tool ends, which it may do without returning to Python."""
 
-def warnings_of(call: ToolCall) -> Iterator[str]:
-    """Yield what the user must know before a tool asks for a password: that it will not see the HSM."""
-    if not call.keystores or call.keystore.is_cloudhsm:
-        return
+    def __init__(self, call: ToolCall, remedies: Remedies) -> None:
+        self._call = call
+        self._remedies = remedies
+        self._kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
+        self._printer = self._kind()
+        self._general = list(_from_arguments(call, remedies))
 
-    if call.command in GENERATING_COMMANDS:
-        yield "This key is made in software, outside the HSM: -storetype CloudHSM makes it inside."
-    elif call.tool == "keytool" and not {"-storetype", "-srcstoretype"} & call.options.keys():
-        yield "Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM."
-    elif call.command == SIGN and "-storepass" not in call.options and _stand_ins(call.keystore.file):
-        yield f"{printable(call.keystore.file)} is the file of a CloudHSM keystore: add -storetype CloudHSM."
+        if call.command in GENERATING_COMMANDS and call.keystores and not call.keystore.is_cloudhsm:
+            warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
+        self._add(self._general)
+        jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(self._on_load)
 
+    def note_storing(self) -> None:
+        """Note that new keys become persistent now, before the file has their certificates."""
+        self._add(self._left_over())
 
-def advise(call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
-    """Have advice printed when the tool ends. ``if_unopened`` applies unless it opens a CloudHSM keystore.
+    def note_stored(self) -> None:
+        """Note that the file is written."""
+        for advice in self._left_over():
+            self._printer.remove(advice.text)
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if jarsigner would sign with the stand-in for a key: the signature would be wrong.
-    """
-    kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
-    printer = kind()
-    general = list(_from_arguments(call, remedies))
+    def note_success(self) -> None:
+        """Note that all was done."""
+        self._printer.noteSuccess()
 
-    def add(found: Iterable[Advice]) -> None:
+    def _on_load(self, view: Any) -> None:
+        self._printer.clear()
+        try:
+            # The tool will meet the same refusal, and report it.
+            with suppress(jpype.JClass("io.hsmbridge.engine.HsmException")):
+                self._add(KeystoreAdviser(self._call, KeystoreView(view), self._remedies).advice())
+        except HsmError as error:
+            warn(str(error))
+            jpype.JClass("java.lang.System").exit(1)
+        self._add(self._general)
+
+    def _left_over(self) -> Iterator[Advice]:
+        remedies = self._remedies
+        unwritten = f"keytool has not written {printable(remedies.file)}"
+        if self._call.command == "-genkeypair":
+            yield Advice(
+                f"{unwritten}, so the new key may be in the HSM without a certificate. If {remedies.list_keys()} "
+                f"lists it, {remedies.self_sign(self._call.alias)} certifies it (add your --subject). "
+                "If not, repeat the command."
+            )
+        elif self._call.command == "-importkeystore" and not self._call.source.is_cloudhsm:
+            finish = remedies.import_file(self._call.source.file)
+            yield Advice(
+                f"{unwritten}, so keys may be in the HSM without certificates. {finish} adds all that is missing."
+            )
+
+    def _add(self, found: Iterable[Advice]) -> None:
         for advice in found:
-            printer.add(kind.When.valueOf(advice.when.name), advice.text)
-
-    def on_load(view: Any) -> None:
-        printer.clear()
-        # The tool will meet the same refusal, and report it.
-        with suppress(jpype.JClass("io.hsmbridge.engine.HsmException")):
-            add(KeystoreAdviser(call, KeystoreView(view), remedies).advice())
-        add(general)
-
-    add([*map(Advice, if_unopened), *general])
-    jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(on_load)
+            self._printer.add(self._kind.When.valueOf(advice.when.name), advice.text)
 
 
 def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
@@ -67,10 +86,7 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
     keystore = call.keystore
 
     if call.command == SIGN and not keystore.is_cloudhsm:
-        if call.alias.lower() in _stand_ins(keystore.file):
-            why = f"The entry {call.alias.lower()} only stands in for a key of the HSM. {_STORE_TYPE_ADVICE}"
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
-        yield Advice(_STORE_TYPE_ADVICE, When.JARSIGNER_LACKS_ALIAS)
+        yield Advice("With -storetype CloudHSM jarsigner finds the keys of the HSM.", When.JARSIGNER_LACKS_ALIAS)
 
     if call.command == SIGN and {"-tsa", "-tsacert"} & call.options.keys():
         yield Advice(
@@ -79,7 +95,7 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
             When.JARSIGNER_CANNOT_CONNECT,
         )
 
-    if keystore.is_cloudhsm and keystore.is_missing and call.command in (*NEEDS_KEY, "-exportcert", "-list"):
+    if keystore.is_cloudhsm and keystore.is_missing and call.command in (*SIGNING_COMMANDS, "-exportcert", "-list"):
         rule = f"Check the path. The file holds only certificates; {remedies.list_keys()} lists the keys of the HSM."
         label = call.alias or "LABEL"
         yield Advice(f"{rule} {remedies.certify(label)}")
@@ -91,15 +107,14 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
 def _on_copy(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
     source = call.source
     if source.is_cloudhsm and call.keystore.is_cloudhsm:
-        yield Advice(f"Both keystores have the same keys, so keytool copies only certificates. {remedies.back_up()}")
-    elif not source.is_cloudhsm and _stand_ins(source.file):
-        yield Advice(
-            f"No key of the HSM was copied. {printable(source.file)} has only their certificates, with random keys "
-            f"that stand in for them and make wrong signatures. {remedies.back_up()}"
-        )
+        why = "Both keystores have the same keys, so keytool copies only certificates."
+        yield Advice(f"{why} {remedies.back_up()}", When.ALWAYS)
+    elif not source.is_cloudhsm and not call.alias and is_cloudhsm_file(call, source):
+        why = f"No key of the HSM was copied: {printable(source.file)} has only their certificates, and placeholders."
+        yield Advice(f"{why} {remedies.back_up()}", When.ALWAYS)
 
 
-def _stand_ins(file: str) -> list[str]:
-    """Return the names of the entries of a file that stand in for keys of the HSM."""
-    mark = str(jpype.JClass("io.hsmbridge.spi.KeyStoreFile").MARK).encode() % rb"(\w+)"
-    return [name.decode() for name in re.findall(mark, regular_file_bytes(file))]
+def warn(text: str) -> None:
+    """Print a line of hsmbridge among a tool's output."""
+    with suppress(OSError):  # the tool ignores a closed stream too
+        print(f"hsmbridge: {text}", file=sys.stderr, flush=True)

@@ -8,23 +8,26 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache, cached_property
+from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import jpype
+
+from bridge.text import MAX_FILE_BYTES, file_bytes
 
 SIGN = "-sign"
 """The name that a ``-conf`` file has for jarsigner without ``-verify``."""
 VERIFY = "-verify"
 
 GENERATING_COMMANDS = ("-genkeypair", "-genseckey")
+CREATING_COMMANDS = (*GENERATING_COMMANDS, "-importcert", "-importpass", "-importkeystore")
+"""The commands of keytool that create the keystore file if it is missing."""
 WRITING_COMMANDS = (
-    *GENERATING_COMMANDS,
-    "-importcert",
-    "-importpass",
-    "-importkeystore",
+    *CREATING_COMMANDS,
     "-changealias",
     "-delete",
     "-storepasswd",
@@ -33,6 +36,7 @@ WRITING_COMMANDS = (
     "-selfcert",
 )
 """The commands of keytool that write the keystore file."""
+SIGNING_COMMANDS = (SIGN, "-certreq", "-selfcert", "-gencert", "-gencrl")
 _READING_COMMANDS = ("-list", "-certreq", "-exportcert", "-gencert", "-gencrl")
 _COMMANDS_WITHOUT_KEYSTORE = ("-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-identitydb")
 _COMMANDS = (*WRITING_COMMANDS, *_READING_COMMANDS, *_COMMANDS_WITHOUT_KEYSTORE)
@@ -59,11 +63,13 @@ _SYNONYMS = {
 
 _FLAGS = (VERIFY, "-help", "-noprompt", "-cacerts", "-protected", "-srcprotected")
 """The options without a value that matter to hsmbridge. An unknown option counts as one without a value."""
+_PASSWORDS = ("-storepass", "-srcstorepass", "-keypass", "-srckeypass", "-destkeypass", "-signerkeypass", "-new")
 _WITH_VALUE = (
-    *("-conf", "-keystore", "-storetype", "-storepass", "-providername", "-alias", "-keypass", "-new", "-sigalg"),
-    *("-srckeystore", "-srcstoretype", "-srcstorepass", "-srcprovidername", "-srckeypass", "-destalias"),
-    *("-destkeypass", "-providerclass", "-addprovider", "-providerarg", "-providerpath", "-file", "-infile"),
-    *("-outfile", "-dname", "-keyalg", "-keysize", "-groupname", "-signer", "-signerkeypass", "-startdate"),
+    *_PASSWORDS,
+    *("-conf", "-keystore", "-storetype", "-providername", "-alias", "-sigalg"),
+    *("-srckeystore", "-srcstoretype", "-srcprovidername", "-destalias"),
+    *("-providerclass", "-addprovider", "-providerarg", "-providerpath", "-file", "-infile"),
+    *("-outfile", "-dname", "-keyalg", "-keysize", "-groupname", "-signer", "-startdate"),
     *("-validity", "-ext", "-id", "-sslserver", "-jarfile", "-certchain", "-sigfile", "-signedjar", "-digestalg"),
     *("-tsa", "-tsacert", "-tsapolicyid", "-tsadigestalg", "-altsigner", "-altsignerpath"),
 )
@@ -108,6 +114,8 @@ class ToolCall:
         operands: jarsigner's jar and aliases.
         arguments: what the tool must get.
         positions: where the value of an option stands in ``arguments``, unless it comes from a ``-conf`` file.
+        modifiers: ``env`` or ``file`` for an option whose value names where its password is; else empty.
+        secrets: where passwords themselves stand in ``arguments``.
     """
 
     tool: str
@@ -116,6 +124,8 @@ class ToolCall:
     operands: Sequence[str]
     arguments: Sequence[str] = field(repr=False)
     positions: Mapping[str, int]
+    modifiers: Mapping[str, str]
+    secrets: Sequence[int]
 
     @property
     def alias(self) -> str:
@@ -157,6 +167,20 @@ class ToolCall:
             return []
         return [self.keystore]
 
+    def password(self, keystore: Keystore) -> str | None:
+        """Return the password that an option gives a keystore; empty if only the tool can read it."""
+        option = f"{keystore.prefix}storepass"
+        if option not in self.options:
+            return None
+
+        value = self.options[option]
+        match self.modifiers[option]:
+            case "env":
+                return os.environ.get(value, "")
+            case "file":
+                return regular_file_bytes(value).decode(errors="replace").partition("\n")[0].removesuffix("\r")
+        return value
+
     def with_value(self, value: str, *options: str) -> list[str]:
         """Return the arguments with another value for some options. keytool warns if it finds an option twice."""
         added = []
@@ -186,6 +210,14 @@ class ToolCall:
         return Keystore(prefix, file, kind == "CLOUDHSM", is_probed)
 
 
+def regular_file_bytes(file: str) -> bytes:
+    """Return the bytes of a regular file; none of anything else, such as a pipe that the tool must read."""
+    with suppress(OSError):
+        if os.path.isfile(file):
+            return file_bytes(Path(file), MAX_FILE_BYTES)
+    return b""
+
+
 def asks_for_help(arguments: Sequence[str]) -> bool:
     """Return True for the usual requests for a tool's help, which need neither an HSM nor a JVM in this process."""
     return not arguments or arguments[0] in ("-help", "--help", "-h", "-?")
@@ -200,6 +232,8 @@ def read_call(tool: str, arguments: Sequence[str]) -> ToolCall:
 
     options: dict[str, str] = {}
     positions = {}
+    modifiers = {}
+    secrets = []
     operands = []
     command = SIGN if tool == "jarsigner" else ""
     words = enumerate([*from_conf, *arguments], start=-len(from_conf))
@@ -208,11 +242,15 @@ def read_call(tool: str, arguments: Sequence[str]) -> ToolCall:
             operands.append(word)
             continue
 
-        name = _name(word.partition(":")[0], _NAMES)
+        spelling, _, modifier = word.partition(":")
+        name = _name(spelling, _NAMES)
         if name in _WITH_VALUE:
             position, options[name] = next(words, (-1, ""))
+            modifiers[name] = modifier.lower()
             if position >= 0:
                 positions[name] = position
+                if name in _PASSWORDS and not modifier:
+                    secrets.append(position)
         elif name in _commands_of(tool):
             command = name
         elif name:
@@ -220,7 +258,7 @@ def read_call(tool: str, arguments: Sequence[str]) -> ToolCall:
 
     if command in _COMMANDS_WITHOUT_KEYSTORE or {"-help", "-version"} & options.keys():
         command = ""
-    return ToolCall(tool, command, options, operands, arguments, positions)
+    return ToolCall(tool, command, options, operands, arguments, positions, modifiers, secrets)
 
 
 def _commands_of(tool: str) -> Sequence[str]:

@@ -35,6 +35,10 @@ class Remedies:
         """Return the command that gives a key the certificates of a file."""
         return self._command(f"import {for_shell(reply)} {self._entry(label, replace)}")
 
+    def import_file(self, source: str) -> str:
+        """Return the command that imports the keys and certificates of another keystore, as keytool does."""
+        return self._command(f"import {for_shell(source)} --keystore {for_shell(self.file)} --extractable")
+
     def certify(self, label: str, *, replace: bool = False) -> str:
         """Return sentences with both ways to a key's first certificate."""
         install = self.install("reply.pem", label, replace=replace)
@@ -96,7 +100,6 @@ class Remedies:
         backup = self._command("cluster backup --key-file backup.key hsm.backup")
         return (
             f"Keys are backed up with their cluster, which AWS does by itself. Here, run {backup}. "
-            "AWS lacks that command, so the report names it, and the strict mode refuses it. "
             "For the certificates, keep a copy of the keystore file, and its password."
         )
 

@@ -3,26 +3,34 @@
 from __future__ import annotations
 
 import os
-import sys
+import tempfile
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import replace
-from typing import NamedTuple
+from pathlib import Path
+from typing import Any, NamedTuple
 
 import jpype
 
-from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.java_options import Command
-from bridge.jvm.kept_password import KeptPassword
-from bridge.jvm.keytool_output import KeytoolOutput, is_writable
+from bridge.jvm.keytool_output import KeytoolOutput, is_writable, refuse_precious_output
 from bridge.jvm.launcher import call_main
-from bridge.jvm.tool_advice import advise, warnings_of
-from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, ToolCall
-from bridge.jvm.tool_passwords import keytool_text, supply_passwords
+from bridge.jvm.signals import private_value
+from bridge.jvm.tool_advice import ToolAdvice, warn
+from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, ToolCall, read_call
+from bridge.jvm.tool_passwords import supply_passwords
 from bridge.jvm.tool_remedies import Remedies
-from bridge.quoting import printable
+from bridge.jvm.tool_store_type import refuse_other_type
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
+from bridge.text import MAX_FILE_BYTES, file_bytes
+
+_NOT_DONE = (
+    "Too.many.failures.try.later",
+    "Entry.for.alias.alias.not.imported.",
+    "Problem.importing.entry.for.alias.alias.exception.Entry.for.alias.alias.not.imported.",
+)
+"""The messages after which keytool exits with 0 all the same."""
 
 
 class Defaults(NamedTuple):
@@ -32,25 +40,23 @@ class Defaults(NamedTuple):
         login: for a program that gives none.
         password_origin: where ``HSMBRIDGE_KEYSTORE_PASSWORD`` has its value from, for messages.
         program: ``hsmbridge`` with the options that have selected the HSM, for remedies.
-        kept_password: the home's own password for keystore files, whatever the variable says.
-        unusable_lines: messages on why the home has no such password, although its login has a line for it.
+        unusable_lines: messages on why the home keeps no password for keystore files, although it has a line for it.
     """
 
     login: DefaultLogin | None = None
     password_origin: str = KEYSTORE_PASSWORD
     program: str = "hsmbridge"
-    kept_password: KeptPassword | None = None
     unusable_lines: Sequence[str] = ()
 
 
 class ToolRun:
     """One call of a tool, in a JVM that runs already."""
 
-    def __init__(self, call: ToolCall, command: Command, defaults: Defaults) -> None:
+    def __init__(self, call: ToolCall, command: Command, jvm_options: Sequence[str], defaults: Defaults) -> None:
         """Check the call, before anybody is asked for a login.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` if a key that is meant for the HSM would be made in software.
+            HsmError: as :func:`refuse_other_type` and :func:`refuse_precious_output`.
             SystemExit: with keytool's own message, if a new key's file cannot be written.
         """
         self._call = call
@@ -58,8 +64,9 @@ class ToolRun:
         self._defaults = defaults
         self._generates = call.command in GENERATING_COMMANDS and bool(call.keystores)
 
+        refuse_other_type(call, defaults.program, jvm_options)
+        refuse_precious_output(call)
         if self._generates:
-            _refuse_probed(call)
             _refuse_unwritable(call.keystore.file)
 
     @property
@@ -83,63 +90,51 @@ class ToolRun:
         return {"extractable": extractable, "imports": False, "unique_labels": True}
 
     def call(self) -> int:
-        """Call the tool's main method, and return the default exit code.
+        """Call the tool's main method, and return the exit code, unless the tool ends the process itself.
 
         Raises:
-            HsmError: as :func:`advise` and :class:`KeytoolOutput`.
+            HsmError: as :func:`supply_passwords` and :class:`KeytoolOutput`.
         """
-        call = self._call
+        call = _with_chain_in_file(self._call)
         passwords = supply_passwords(call, self._defaults.password_origin, self._defaults.unusable_lines)
-        for note in [*warnings_of(call), *passwords.notes]:
+        for note in passwords.notes:
             warn(note)
 
         file = "keys.p12" if call.keystore.file == NO_FILE else call.keystore.file
-        remedies = Remedies(self._defaults.program, file)
-        advise(call, remedies, passwords.if_unopened)
-
-        # After three lines that are no password, keytool gives up with the exit code 0.
-        giving_up = None
-        if passwords.is_withheld and call.tool == "keytool":
-            text = keytool_text("Too.many.failures.try.later")
-            giving_up = jpype.JClass("io.hsmbridge.launcher.ErrorWatcher").install(text)
+        advice = ToolAdvice(call, Remedies(self._defaults.program, file))
+        errors = _watch_keytool() if call.tool == "keytool" else None
 
         with ExitStack() as stack:
-            output = KeytoolOutput(call, stack)
+            output = KeytoolOutput(call, stack, advice.note_storing)
             code = call_main(replace(self._command, arguments=[*passwords.arguments, *output.arguments]))
-            self._publish(output, remedies)
+            is_written = output.publish()
 
-        if output.has_keystore and output.after is not None:
-            self._check_first_password(output.before, output.after)
-        elif output.has_keystore and passwords.has_no_answers and code == 0:
-            warn("Standard input has brought the certificate, so keytool's question got no yes. Add -noprompt.")
+        if is_written:
+            advice.note_stored()
+            for note in passwords.if_created:
+                warn(note)
+
+        if code or (output.has_keystore and not is_written) or (errors and errors.hasSeen()):
             return 1
-        return 1 if giving_up and giving_up.hasSeen() else code
-
-    def _publish(self, output: KeytoolOutput, remedies: Remedies) -> None:
-        try:
-            output.publish()
-        except HsmError as error:
-            if self._call.command != "-genkeypair" or not self.is_hsm_first:
-                raise
-            certify = remedies.self_sign(self._call.alias)
-            raise HsmError(
-                error.code, f"{error.message} The new key stays in the HSM; {certify} certifies it."
-            ) from None
-
-    def _check_first_password(self, before: bytes | None, after: bytes) -> None:
-        kept = self._defaults.kept_password
-        keystore = self._call.keystore
-        if kept and keystore.is_cloudhsm and (warning := kept.warning(keystore.file, before, after)):
-            warn(warning)
+        advice.note_success()
+        return 0
 
 
-def _refuse_probed(call: ToolCall) -> None:
-    if call.keystore.is_selected and call.keystore.is_probed:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"keytool ignores the default keystore type for {printable(call.keystore.file)}, because that exists, "
-            "and would make the key in software. Add -storetype CloudHSM.",
-        )
+def _watch_keytool() -> Any:
+    texts = private_value("sun.security.tools.keytool.Main", "rb")  # in the JVM's language
+    return jpype.JClass("io.hsmbridge.launcher.ErrorWatcher").install([texts.getString(key) for key in _NOT_DONE])
+
+
+def _with_chain_in_file(call: ToolCall) -> ToolCall:
+    """Copy a ``-certchain`` that is a pipe into a file, because both hsmbridge and jarsigner read it."""
+    chain = call.options.get("-certchain", "")
+    if not Path(chain).is_fifo():
+        return call
+
+    with tempfile.NamedTemporaryFile(prefix="hsmbridge-", delete=False) as copy:
+        jpype.JClass("java.io.File")(copy.name).deleteOnExit()
+        copy.write(file_bytes(Path(chain), MAX_FILE_BYTES))
+    return read_call(call.tool, call.with_value(copy.name, "-certchain"))
 
 
 def _refuse_unwritable(name: str) -> None:
@@ -152,9 +147,3 @@ def _refuse_unwritable(name: str) -> None:
         reason = "Permission denied"
     print(f"keytool error: java.io.FileNotFoundException: {name} ({reason})", flush=True)
     raise SystemExit(1)
-
-
-def warn(text: str) -> None:
-    """Print a line of hsmbridge among a tool's output."""
-    with suppress(OSError):  # the tool ignores a closed stream too
-        print(f"hsmbridge: {text}", file=sys.stderr, flush=True)

@@ -21,8 +21,9 @@ from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.jdk import NoJdk, find_jdk, program, release
 from bridge.jvm.launcher import call_main, load_main, show
 from bridge.jvm.signals import interrupts_in_python, jpype_shutdown_hook
+from bridge.jvm.tool_advice import warn
 from bridge.jvm.tool_call import asks_for_help, read_call
-from bridge.jvm.tool_run import Defaults, ToolRun, warn
+from bridge.jvm.tool_run import Defaults, ToolRun
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.system import real_time
@@ -79,8 +80,9 @@ def run(
             _start(command)
         else:
             # Only a JVM can read a tool's arguments as the tool does.
-            archive = _start_with_archive(tool, arguments, command)
-            job = ToolRun(read_call(tool, command.arguments), command, defaults)
+            jvm_options, _ = _split_jvm_options(arguments)
+            archive = _start_with_archive(tool, jvm_options, command)
+            job = ToolRun(read_call(tool, command.arguments), command, jvm_options, defaults)
             with interrupts_in_python():
                 hsms, credentials = connect(job.rules, job.logs_in)
     except (HsmError, NoJdk) as error:
@@ -188,9 +190,8 @@ def _take_over(command: Command) -> None:
     show(command)
 
 
-def _start_with_archive(tool: str, arguments: Sequence[str], command: Command) -> ClassArchive | None:
+def _start_with_archive(tool: str, jvm_options: Sequence[str], command: Command) -> ClassArchive | None:
     """Start the JVM, and return the archive of the tool's classes."""
-    jvm_options, _ = _split_jvm_options(arguments)
     archive = archive_for(tool, find_jdk(), jvm_options)
     if archive is None:
         _start(command)

@@ -4,19 +4,13 @@ from __future__ import annotations
 
 import errno
 import io
-import os
 import select
-import stat
 import sys
 from typing import IO, TextIO
 
 if sys.platform == "win32":
-    import _winapi
     import ctypes
     import msvcrt
-else:
-    import fcntl
-    import termios
 
 # POSIX writes this many bytes to a pipe whole or not at all.
 ATOMIC_WRITE_BYTES: int = getattr(select, "PIPE_BUF", 4096)
@@ -47,20 +41,6 @@ def has_typed_input() -> bool:
 
     waiting, _, _ = select.select([sys.stdin], [], [], 0)
     return bool(waiting)
-
-
-def is_input_at_end() -> bool:
-    """Return whether standard input, which is no terminal, will bring nothing more. It neither reads nor waits."""
-    if not sys.__stdin__:  # it is closed, and another file may have its number
-        return True
-
-    try:
-        status = os.fstat(0)
-        if stat.S_ISREG(status.st_mode):
-            return os.lseek(0, 0, os.SEEK_CUR) >= status.st_size
-        return stat.S_ISCHR(status.st_mode) or _is_pipe_at_end(0)
-    except OSError:
-        return True
 
 
 def wait_for_pipe(pipe: IO[str], poll_seconds: float) -> None:
@@ -104,13 +84,6 @@ if sys.platform == "win32":
         query(handle, status, fields, ctypes.sizeof(fields), _PIPE_LOCAL_INFORMATION)
         return bool(fields[_STATE_FIELD] == _CLOSING)
 
-    def _is_pipe_at_end(descriptor: int) -> bool:
-        try:
-            _winapi.PeekNamedPipe(msvcrt.get_osfhandle(descriptor))
-        except BrokenPipeError:
-            return True
-        return False
-
 else:
 
     def has_lost_reader(descriptor: int) -> bool:
@@ -118,8 +91,3 @@ else:
         poll = select.poll()
         poll.register(descriptor, select.POLLOUT)
         return any(events & (select.POLLERR | select.POLLHUP) for _, events in poll.poll(0))
-
-    def _is_pipe_at_end(descriptor: int) -> bool:
-        # FIONREAD counts the unread bytes. A pipe without any is readable only once its writers are gone.
-        readable, _, _ = select.select([descriptor], [], [], 0)
-        return bool(readable) and not any(fcntl.ioctl(descriptor, termios.FIONREAD, bytes(4)))

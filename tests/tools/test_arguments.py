@@ -48,12 +48,11 @@ def test_a_value_that_looks_like_an_option_is_none(tools):
 
 
 def test_the_default_type_does_not_apply_to_a_file_that_exists(tools, authority):
-    tools.make_signer(authority)
+    (tools.folder / "keys.p12").write_bytes(authority.trust.read_bytes())
     (tools.folder / "type.properties").write_text("keystore.type=CloudHSM\n")
     file = ("-J-Djava.security.properties=type.properties", "-keystore", "keys.p12", "-storepass", STOREPASS)
 
-    assert "Without -storetype CloudHSM keytool sees the keystore file alone" in tools.keytool("-list", *file)
-    assert "would make the key in software. Add -storetype CloudHSM." in tools.keytool(*EC_PAIR, *file, code=1)
+    assert "-storetype CloudHSM -genkeypair" in tools.keytool(*EC_PAIR, *file, code=1)
 
     tools.keytool(*EC_PAIR, *file, "-storetype", "CloudHSM")
     assert tools.keys()["new"][Attribute.LOCAL] is True

@@ -1,11 +1,11 @@
-"""Prompts, output and exit codes match those of the stock keytool with a PKCS12 keystore."""
+"""Prompts and output match those of the stock keytool with a PKCS12 keystore."""
 
 import re
 from collections.abc import Sequence
 
+from support.cli.pseudo_terminal import in_terminal
 from support.jvm.tools import EC_PAIR, STOREPASS, Tools
 
-KEY_PASSWORD = re.compile(r"Enter key password for <\w+>\n\t\(RETURN if same as keystore password\): *")
 VISIBLE = re.compile(r"\[WARNING: Input may be visible on screen\] *")
 FINGERPRINT = re.compile(r"(SHA-?\d+\)?): ([0-9A-F]{2}:?)+")
 
@@ -19,19 +19,17 @@ def run_both(tools: Tools, arguments: Sequence[str], answers: Sequence[str], cod
 
 
 def normalize(output: str) -> str:
-    """Remove the expected differences: the type's name, fingerprints, and the prompt for a key password."""
-    output = VISIBLE.sub("", KEY_PASSWORD.sub("", output))
+    """Remove the expected differences: the type's name and fingerprints."""
+    output = VISIBLE.sub("", output)
     output = re.sub(r"(Keystore type|Keystore provider): \w+", r"\1: …", output)
     return FINGERPRINT.sub(r"\1: …", output).replace("hsm.p12", "keys.p12").replace("stock.p12", "keys.p12")
 
 
-def test_generation_prompts_for_password_and_name(tools):
-    password = [STOREPASS, STOREPASS]
+def test_generation_prompts_for_the_name_and_listing_for_the_password(tools):
     name = ["Ann", "Unit", "Organisation", "City", "State", "CC", "yes"]
     arguments = ("-genkeypair", "-alias", "ann", "-keyalg", "EC", "-groupname", "secp256r1")
-    hosted, stock = run_both(tools, arguments, [*password, *name])
+    hosted, stock = run_both(tools, [*arguments, "-storepass", STOREPASS], name)
     assert hosted == stock
-    assert "Re-enter new password: " in hosted
     assert "What is the name of your organizational unit?" in hosted
 
     hosted, stock = run_both(tools, ["-list"], [STOREPASS])
@@ -40,9 +38,13 @@ def test_generation_prompts_for_password_and_name(tools):
 
 
 def test_passwords_that_differ_create_no_keystore(tools):
-    hosted, stock = run_both(tools, EC_PAIR, [STOREPASS, "another-password"] * 3)
-    assert hosted == stock
-    assert "They don't match. Try again" in hosted
+    file = ("-keystore", str(tools.folder / "hsm.p12"), "-storetype", "CloudHSM")
+    dialogue = [("Enter keystore password:", STOREPASS), ("Re-enter new password:", "another-password")] * 3
+
+    code, shown = in_terminal(["-m", "bridge.cli", "keytool", *EC_PAIR, *file], tools.environment, dialogue)
+
+    assert code == 1
+    assert "They don't match. Try again" in shown
     assert not list(tools.folder.glob("*.p12"))
 
 

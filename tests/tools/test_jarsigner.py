@@ -22,8 +22,9 @@ def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authori
 
 def test_missing_store_type_gets_a_remedy(any_tools, authority):
     tools = any_tools
-    tools.make_signer(authority)
-    output = tools.jarsigner("-keystore", "keys.p12", "-storepass", STOREPASS, tools.make_jar(), "signer", code=1)
+    output = tools.jarsigner(
+        "-keystore", str(authority.trust), "-storepass", STOREPASS, tools.make_jar(), "signer", code=1
+    )
     assert quoted("Certificate chain not found for").text + ": signer" in output
     assert "hsmbridge: With -storetype CloudHSM" in output
 
@@ -32,6 +33,6 @@ def test_only_an_unknown_alias_gets_the_remedy_for_a_certificate(any_tools, auth
     any_tools.make_signer(authority)
     output = any_tools.jarsigner(*STORE, any_tools.make_jar(), "s\u00efgner", code=1)
     assert "Certificate chain not found for: s\u00efgner" in output
-    assert "hsmbridge: `hsmbridge keys` lists the keys" in output
+    assert "`hsmbridge keys` lists the keys" in output
 
     assert "hsmbridge:" not in any_tools.jarsigner(*STORE, "missing.jar", "signer", code=1)

@@ -1,7 +1,6 @@
 """keytool, jarsigner and java use the kept login only where nothing else is given."""
 
 import ssl
-import subprocess
 import sys
 from pathlib import Path
 
@@ -31,24 +30,21 @@ def test_the_tools_ask_nothing_and_print_no_password_even_with_debug(kept, home)
     generated = kept.keytool(*EC_PAIR, *FILE, "-debug")
     assert f"hsmbridge: The password for keys.p12 is the one in {home}/env.sh." in generated
     assert "Enter" not in generated
-    assert "Warning: keys.p12" not in generated
 
     assert kept.jarsigner(*FILE, kept.make_jar(), "new").startswith("jar signed.")
     assert "jar verified." in kept.jarsigner("-verify", "-strict", *FILE, "app.jar", "new")
     assert "NOT_LOGGED_IN" not in Cli(home, {}).run("audit show").stdout.upper().replace(" ", "_")
 
 
-@pytest.mark.parametrize("way", ["option", "conf", "variable", "pipe"])
-def test_a_given_password_of_the_file_wins_with_a_warning(kept, way):
+@pytest.mark.parametrize("way", ["option", "conf", "variable"])
+def test_a_given_password_of_the_file_wins(kept, way):
     (kept.folder / "conf").write_text(f"keytool.genkey = -storepass {OTHER}")
     options = {"option": ("-STOREPASS", OTHER), "conf": ("-conf", "conf")}.get(way, ())
     tools = kept.changed(HSMBRIDGE_KEYSTORE_PASSWORD=OTHER if way == "variable" else None)
 
-    output = tools.keytool(*EC_PAIR, *FILE, *options, answers=f"{OTHER}\n{OTHER}\n\n" if way == "pipe" else "")
+    output = tools.keytool(*EC_PAIR, *FILE, *options)
 
-    assert ("standard input" in output) == (way == "pipe")
-    assert ("keys.p12 has the password in HSMBRIDGE_KEYSTORE_PASSWORD" in output) == (way == "variable")
-    assert "env.sh" in output.splitlines()[-1].partition("hsmbridge: Warning: ")[2]
+    assert ("The password for keys.p12 is the one in HSMBRIDGE_KEYSTORE_PASSWORD" in output) == (way == "variable")
     assert "1 entry" in kept.stock("keytool", "-list", "-keystore", "keys.p12", "-storepass", OTHER)
 
 
@@ -59,35 +55,23 @@ def test_a_file_with_another_password_is_asked_for(kept):
     listing = ["-m", "bridge.cli", "keytool", "-list", *FILE, "-keystore", file]
     code, shown = in_terminal(listing, kept.environment, [("Enter keystore password:", OTHER)])
     assert code == 0
-    assert f"{file} could not be read with the password in" in shown
+    assert f"{file} has another password than the one in" in shown
 
     renewal = ["-m", "bridge.cli", "certificate", "self-signed", "--label=new", "--replace", "--keystore", file]
     code, shown = in_terminal(renewal, kept.environment, [("Password of keys.p12: ", OTHER)])
     assert code == 0, shown
 
 
-@pytest.mark.parametrize(("given", "password"), [("", ""), (None, STOREPASS)])
-def test_a_file_without_a_password_never_gets_the_kept_one_in_silence(kept, authority, given, password):
+@pytest.mark.parametrize("given", ["", None, OTHER])
+def test_import_leaves_a_file_without_a_password(kept, authority, given):
     kept.make_signer(authority)
     root = ssl.PEM_cert_to_DER_cert(authority.certificate.read_text())
     (kept.folder / "open.p12").write_bytes(trust_store({"root": root}, ""))
 
     tools = kept.changed(HSMBRIDGE_KEYSTORE_PASSWORD=given)
-    output = tools.hosted("import", "crt", "--keystore", "open.p12", quick=False)
+    assert "password" not in tools.hosted("import", "crt", "--keystore", "open.p12", quick=False)
 
-    assert ("The password for open.p12 is the one in" in output) == bool(password)
-    assert "2 entries" in kept.stock("keytool", "-list", "-keystore", "open.p12", "-storepass", password)
-
-
-def test_a_slow_pipe_is_waited_for_with_a_note(kept):
-    command = [sys.executable, "-m", "bridge.cli", "keytool", *EC_PAIR, *FILE]
-    pipes = {"stdin": subprocess.PIPE, "stderr": subprocess.PIPE}
-    with subprocess.Popen(command, cwd=kept.folder, env=kept.environment, text=True, **pipes) as keytool:
-        note = keytool.stderr.readline()
-        keytool.communicate(f"{OTHER}\n{OTHER}\n\n")
-
-    assert "reads the password of keys.p12 from standard input" in note
-    assert "1 entry" in kept.stock("keytool", "-list", "-keystore", "keys.p12", "-storepass", OTHER)
+    assert "2 entries" in kept.stock("keytool", "-list", "-keystore", "open.p12", "-storepass", "wrong-password")
 
 
 def test_jarsigner_gets_it_for_a_url_and_without_any_input_but_not_without_the_type(kept):
@@ -96,7 +80,7 @@ def test_jarsigner_gets_it_for_a_url_and_without_any_input_but_not_without_the_t
 
     closed = ["sh", "-c", '"$@" <&-', "sh", sys.executable, "-m", "bridge.cli", "jarsigner"]
     assert "jar signed." in kept.run([*closed, "-storetype", "CloudHSM", *signing], 0, "")
-    assert "add -storetype CloudHSM.\nEnter Passphrase" in kept.jarsigner(*signing, code=1)
+    assert "hsmbridge jarsigner -J" in kept.jarsigner(*signing, code=1)
 
 
 def test_an_unusable_line_for_the_password_is_named(kept, home, authority):
@@ -108,7 +92,7 @@ def test_an_unusable_line_for_the_password_is_named(kept, home, authority):
 
 
 def test_another_type_of_keystore_gets_no_password(kept):
-    assert "Enter keystore password:" in kept.keytool(*EC_PAIR, "-keystore", "plain.p12")
+    assert "Enter keystore password:" in kept.keytool(*EC_PAIR, "-keystore", "plain.p12", code=1)
     assert not (kept.folder / "plain.p12").exists()
 
 

@@ -76,7 +76,7 @@ def test_a_key_of_cloudhsm_cli_gets_its_certificate_and_a_new_one(engineer):
     engineer.follows(no_file, "certificate request")
     engineer.gets_reply()
 
-    assert "This certificate is for the key 'release'" in engineer.imports_reply("release-public")
+    assert "This certificate is for the key 'release'" in engineer.imports_reply("release-public", 1)
     engineer.follows(engineer.imports_reply("release", 1), "import")
     engineer.signs_with_trust("release")
 
@@ -107,7 +107,11 @@ def test_a_reply_under_a_mistyped_alias_does_not_pass_in_silence(engineer):
     engineer.types(f"keytool -certreq -alias signer -file request.csr {FILE}")
     engineer.gets_reply()
 
-    engineer.follows(engineer.imports_reply("Signer"), "import")
+    engineer.follows(engineer.imports_reply("Signer", 1), "import")
+    engineer.signs_with_trust("signer")
+
+    engineer.gets_reply()
+    engineer.follows(engineer.imports_reply("singer"), "import")
 
     engineer.signs_with_trust("signer")
 
@@ -117,7 +121,7 @@ def test_each_alias_that_cannot_sign_is_explained(engineer):
     engineer.generates("release")
 
     assert "Use the label of its private key, 'release'" in engineer.signs("release-public", 1)
-    assert "cannot use 'release' without a certificate" in engineer.types(f"keytool -list {FILE}")
+    assert "has no certificate for 'release'" in engineer.types(f"keytool -list {FILE}")
     engineer.follows(engineer.signs("release", 1), "certificate self-signed")
     assert "hsmbridge:" not in engineer.types(f"keytool -list {FILE}")
 
@@ -155,9 +159,7 @@ def test_a_signature_gets_a_timestamp(engineer):
 def test_a_copy_of_the_keystore_is_no_backup_but_one_of_the_cluster_is(engineer):
     engineer.generates_with_keytool()
 
-    as_plain_file = engineer.types(f"{COPY} -deststoretype PKCS12 -srcstorepass:env HSMBRIDGE_KEYSTORE_PASSWORD")
-    assert "No key of the HSM was copied." in as_plain_file
-    left_out = engineer.types(f"{COPY} -srcstoretype CloudHSM")
+    left_out = engineer.types(f"{COPY} -srcstoretype CloudHSM", 1)
     assert "Not copied: 'signer'. A key that is not extractable" in left_out
 
     engineer.follows(left_out, "cluster backup")
@@ -172,7 +174,7 @@ def test_an_extractable_key_is_copied_as_the_advice_says(engineer):
     engineer.follows(engineer.signs("release", 1), "certificate self-signed")
     copy = f"{COPY} -srcstoretype CloudHSM -srcalias release"
 
-    engineer.follows(engineer.types(copy), "configure")
+    engineer.follows(engineer.types(copy, 1), "configure")
     engineer.types(f"{copy} -destkeypass of-copy")
 
     key, certificate, _ = load_key_and_certificates((engineer.tools.folder / "copy.p12").read_bytes(), b"of-copy")
@@ -182,7 +184,7 @@ def test_an_extractable_key_is_copied_as_the_advice_says(engineer):
 def test_a_retired_key_leaves_nothing_behind(engineer):
     engineer.generates("signer")
     engineer.types("certificate self-signed --label signer --keystore 'my keys.p12'")
-    assert "The public key 'signer-public' stays" in engineer.types(f"keytool -delete -alias signer-public {FILE}")
+    assert "The public key 'signer-public' stays" in engineer.types(f"keytool -delete -alias signer-public {FILE}", 1)
 
     for step in re.findall("`hsmbridge (.*?)`", engineer.types(f"keytool -delete -alias signer {FILE}", 1)):
         engineer.types(step)

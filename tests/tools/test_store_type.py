@@ -40,9 +40,6 @@ def test_every_way_to_set_the_type_generates_the_key_in_the_hsm(tools, options):
 def test_other_keystores_get_software_keys_and_a_warning(tools):
     output = tools.keytool(*EC_PAIR, *FILE)
     assert output.startswith("hsmbridge: This key is made in software, outside the HSM: -storetype CloudHSM ")
-    missing = ("-certreq", "-alias", "signer", *FILE[:4])
-    assert "hsmbridge: Without -storetype CloudHSM keytool sees " in tools.keytool(*missing, code=1)
-    assert "hsmbridge: " not in tools.keytool(*missing, "-storetype", "PKCS12", code=1)
     assert load_pkcs12((tools.folder / "keys.p12").read_bytes(), STOREPASS.encode()).key is not None
     assert tools.keys() == {}
 

@@ -100,6 +100,9 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
                 for handle in handles:
                     session.destroy(handle)
                 raise
+            except KeyboardInterrupt:
+                click.echo("Keys may be in the HSM without their certificates: repeat the command.", err=True)
+                raise
 
     if content.keys:
         kind = "extractable" if extractable else "not extractable"

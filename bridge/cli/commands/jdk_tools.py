@@ -43,7 +43,7 @@ class JdkTool(click.Command):
 
     def __init__(self, name: str, summary: str, text: str, *variables: str) -> None:
         text = (
-            f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
+            f"{summary}: same arguments and output.\n\n{text}\n\n"
             f"`hsmbridge {name} -help` shows the tool's own help. Without HSM_USER and HSM_PASSWORD, it uses the kept "
             "login, or prompts on a terminal. "
             "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
@@ -93,7 +93,6 @@ def _defaults(tool: str, home: Path) -> Defaults:
     from bridge.cli.session.login_file import kept_login, unusable_lines
     from bridge.engine import Role
     from bridge.jvm.default_login import DefaultLogin
-    from bridge.jvm.kept_password import KeptPassword
     from bridge.jvm.tool_run import Defaults
     from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN, options_for_hsm
 
@@ -101,20 +100,17 @@ def _defaults(tool: str, home: Path) -> Defaults:
     if credentials := kept_credentials(Role.CRYPTO_USER, home):
         login = DefaultLogin(home, partial(_log_in, tool, credentials), is_reported=tool == "java")
 
-    kept = None
-    # A user's program would pass its environment on to other programs, so only the tools get the variable.
-    if tool != "java" and (password := kept_login(home).get(KEYSTORE_PASSWORD)):
-        kept = KeptPassword(password, home / LOGIN)
-
     origin = KEYSTORE_PASSWORD
-    if kept and not os.environ.get(KEYSTORE_PASSWORD):
-        os.environ[KEYSTORE_PASSWORD] = kept.value
-        origin = printable(kept.login)
+    # A user's program would pass its environment on to other programs, so only the tools get the variable.
+    kept = None if tool == "java" else kept_login(home).get(KEYSTORE_PASSWORD)
+    if kept and os.environ.get(KEYSTORE_PASSWORD, "") in ("", kept):
+        os.environ[KEYSTORE_PASSWORD] = kept
+        origin = printable(home / LOGIN)
 
     program = "hsmbridge"
     if has_home_option() or named_cluster():
         program += options_for_hsm(home)
-    return Defaults(login, origin, program, kept, unusable_lines(home, [KEYSTORE_PASSWORD]))
+    return Defaults(login, origin, program, unusable_lines(home, [KEYSTORE_PASSWORD]))
 
 
 def _log_in(tool: str, credentials: Credentials, session: Session) -> bool:
@@ -171,7 +167,7 @@ keytool = JdkTool(
     f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
 alias. The keystore file holds their certificates.
 
-{_PASSWORDS} A call that may ask a question, or gives the file its first password, reads it from a pipe if there is one.
+{_PASSWORDS} Such a call takes no answers from a pipe.
 
 Example:
 {indent(FIRST_KEY, "  ")}""",

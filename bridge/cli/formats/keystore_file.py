@@ -26,7 +26,6 @@ from bridge.system.streams import is_terminal
 from bridge.text import MAX_FILE_BYTES, strip_bom_and_newline
 
 if TYPE_CHECKING:
-    from bridge.jvm.kept_password import KeptPassword
     from bridge.jvm.keystores import KeyStoreFile
 
 _MIN_PASSWORD_LENGTH = 6  # as keytool requires
@@ -72,19 +71,7 @@ def stage_certificates(
                     raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(path))
                 put()
 
-            kept = _kept_password(home)
-            if kept and (warning := kept.warning(path, before, content)):
-                click.echo(f"hsmbridge: {warning}", err=True)
-
         yield publish
-
-
-def _kept_password(home: Path | None) -> KeptPassword | None:
-    """Return the password for keystore files that a local home keeps."""
-    from bridge.jvm.kept_password import KeptPassword
-
-    value = kept_login(home).get(KEYSTORE_PASSWORD)
-    return KeptPassword(value, home / LOGIN) if home and value else None
 
 
 def _content(path: Path) -> bytes | None:
@@ -110,14 +97,18 @@ def _merge(path: Path, file: KeyStoreFile, source: Source, replace: bool) -> byt
 
 
 def _load(path: Path, content: bytes | None, home: Path | None) -> KeyStoreFile:
-    from bridge.jvm.keystores import KeyStoreFile  # JPype is slow to load
+    from bridge.jvm.keystores import KeyStoreFile, lacks_password  # JPype is slow to load
 
+    if content is not None and lacks_password(content):
+        return _with_untrusted(path, KeyStoreFile(content, None), Passwords(""))
     if home and (file := _load_with_kept_password(path, content, home)):
         return file
     if content is not None:
         return _open(path, content, AskedPasswords(path, KEYSTORE_PASSWORD))
 
     check = partial(_check_new_password, path)
+    if os.environ.get(KEYSTORE_PASSWORD):
+        _name_password(path, KEYSTORE_PASSWORD)
     return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
 
 
@@ -132,22 +123,22 @@ def _load_with_kept_password(path: Path, content: bytes | None, home: Path) -> K
     if content is None:
         password = strip_bom_and_newline(kept)
         _check_new_password(path, password)
-        file = KeyStoreFile(None, password)
-    else:
-        try:
-            file = _open(path, content, Passwords(kept))
-        except HsmError as error:
-            if error.code is not ReturnCode.PIN_INCORRECT:
-                raise
-            # Ask for the file's own password, also in a terminal that has loaded the kept login.
-            if is_terminal(sys.stdin):
-                os.environ.pop(KEYSTORE_PASSWORD, None)
-            return None
+        _name_password(path, home / LOGIN)
+        return KeyStoreFile(None, password)
 
-    # A file without a password opens with any, and has this one afterwards.
-    if KEYSTORE_PASSWORD not in os.environ:
-        click.echo(f"hsmbridge: The password for {printable(path)} is the one in {printable(home / LOGIN)}.", err=True)
-    return file
+    try:
+        return _open(path, content, Passwords(kept))
+    except HsmError as error:
+        if error.code is not ReturnCode.PIN_INCORRECT:
+            raise
+        # Ask for the file's own password, also in a terminal that has loaded the kept login.
+        if is_terminal(sys.stdin):
+            os.environ.pop(KEYSTORE_PASSWORD, None)
+        return None
+
+
+def _name_password(path: Path, origin: str | Path) -> None:
+    click.echo(f"hsmbridge: The password for {printable(path)} is the one in {printable(origin)}.", err=True)
 
 
 def _open(path: Path, content: bytes, passwords: Passwords) -> KeyStoreFile:
@@ -161,7 +152,10 @@ def _open(path: Path, content: bytes, passwords: Passwords) -> KeyStoreFile:
             if not passwords.strip_file_password():
                 why = f"Wrong password for {path}, or the file is damaged.{passwords.origin} Nothing was changed."
                 raise HsmError(ReturnCode.PIN_INCORRECT, why) from None
+    return _with_untrusted(path, file, passwords)
 
+
+def _with_untrusted(path: Path, file: KeyStoreFile, passwords: Passwords) -> KeyStoreFile:
     if file.is_empty():
         # The JDK ignores certificates that are not marked as trusted, as OpenSSL writes them.
         for alias, certificate in read(path, passwords, lambda *_: None).trusted.items():

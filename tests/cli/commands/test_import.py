@@ -310,22 +310,22 @@ def test_certificates_that_openssl_put_into_the_keystore_file_are_kept(importer)
 
 
 KILL_AFTER = """
-import os, signal, sys
+import signal, sys
 from bridge.cli import cli
 from bridge.engine import Session
 from bridge.store.disk import private_files
 
-step, *arguments = sys.argv[1:]
+name, step, *arguments = sys.argv[1:]
 owner = Session if step == "import_keys" else private_files
 original = getattr(owner, step)
-setattr(owner, step, lambda *values, **named: (original(*values, **named), os.kill(os.getpid(), signal.SIGKILL)))
+setattr(owner, step, lambda *values, **named: (original(*values, **named), signal.raise_signal(signal.Signals[name])))
 cli(arguments)
 """
 
 
 @pytest.mark.parametrize(("step", "committed"), [("write_new", 0), ("import_keys", 3), ("sync", 3)])
 def test_killed_import_is_completed_by_the_next(importer, step, committed):
-    arguments = ["-c", KILL_AFTER, step, "import", "several.p12", "--keystore", "keys.p12"]
+    arguments = ["-c", KILL_AFTER, "SIGKILL", step, "import", "several.p12", "--keystore", "keys.p12"]
     killed = forking.run(arguments, clean_environment(importer.home, ENVIRONMENT | QUICK_JVM))
     assert killed.returncode == -signal.SIGKILL
     before = importer.handles()
@@ -337,6 +337,15 @@ def test_killed_import_is_completed_by_the_next(importer, step, committed):
     assert sorted(importer.handles()) == ["aes", "ec", "rsa"]
     assert before.items() <= importer.handles().items()
     assert chains().keys() == {"rsa", "ec", "ca"}
+
+
+def test_ctrl_c_before_the_certificates_says_how_to_go_on(importer):
+    arguments = ["-c", KILL_AFTER, "SIGINT", "import_keys", "import", "several.p12", "--keystore", "keys.p12"]
+
+    stopped = forking.run(arguments, clean_environment(importer.home, ENVIRONMENT | QUICK_JVM))
+
+    assert stopped.returncode != 0
+    assert "without their certificates: repeat the command" in stopped.stderr
 
 
 @pytest.mark.parametrize(

@@ -159,7 +159,7 @@ def test_real_key_among_placeholders_is_imported_and_no_placeholder_signs(import
     assert importer.keys().keys() == {"chain", "oops"}
     signed = importer.jdk_tool(f"jarsigner -keystore mixed.p12 app.jar {b'chain'.hex()}")
     assert signed.returncode == 1
-    assert "The entry 636861696e only stands in for a key of the HSM. With -storetype CloudHSM" in signed.stderr
+    assert "mixed.p12 is a keystore file of the type CloudHSM" in signed.stderr
 
 
 def test_a_key_that_is_left_out_is_named_also_by_a_second_run(importer):

@@ -33,7 +33,7 @@ ANSWERS = {
     "JdkProviderLoader.isLoading": {"java.security": True, "service loader": False},
     "JdkTools.isChangingKeyPassword": {"keypasswd": True, "list": False},
     "JdkTools.isRefusingAlias": {"unknown alias": True, "missing jar": False},
-    "JdkTools.isInKeytool": {"end of keytool's error": True, "end of list": False},
+    "JdkTools.keytoolMethod": {"missing alias": "getAlias", "missing jar": ""},
     "KeyRead.ofOtherProvider": {
         "format read in choice": "Mac format",
         "key read in choice": "Cipher init",
@@ -95,7 +95,7 @@ def answers(tmp_path_factory):
     for situation, *arguments in [
         ("keypasswd", "keytool", "-keypasswd", "-keypass", "test-password"),
         ("list", "keytool", "-list"),
-        ("keytool's error", "keytool", "-delete", "-alias", "unknown"),
+        ("missing alias", "keytool", "-delete"),
         ("unknown alias", "jarsigner", "orders.jar", "unknown"),
         ("missing jar", "jarsigner", "missing.jar", "mykey"),
     ]:

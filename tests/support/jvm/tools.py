@@ -102,5 +102,5 @@ def _output(ran: subprocess.CompletedProcess[str], code: int) -> str:
 
 def tools_in(jdk: Path, home: Path, tmp_path: Path) -> Tools:
     folder = tmp_path / "desk"
-    folder.mkdir()
+    folder.mkdir(exist_ok=True)
     return Tools(jdk, folder, environment_of(home, jdk))

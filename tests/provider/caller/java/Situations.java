@@ -110,10 +110,9 @@ public final class Situations {
     factory.newXMLSignature(info, null).sign(context);
   }
 
-  /** Asks at the tool's first output, and when the JVM ends. */
+  /** Asks at the tool's first output. */
   private static void inTool(String situation, String tool, String[] arguments) throws Exception {
     Witness.await("print", situation);
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> at("here", "end of " + situation, () -> Witness.reach("here"))));
     System.setOut(Witness.terminal());
     System.setErr(Witness.terminal());
     Class.forName("sun.security.tools." + tool + ".Main").getMethod("main", String[].class).invoke(null, (Object) arguments);

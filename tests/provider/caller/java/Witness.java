@@ -22,7 +22,6 @@ import java.util.function.Supplier;
 @SuppressWarnings("serial")
 public final class Witness extends Provider {
   private static final PrintStream OUT = System.out;
-  private static final Thread MAIN = Thread.currentThread();
 
   private static final Map<String, Supplier<Object>> QUESTIONS =
       Map.ofEntries(
@@ -44,7 +43,7 @@ public final class Witness extends Provider {
           entry("JdkProviderLoader.isLoading", JdkProviderLoader::isLoading),
           entry("JdkTools.isChangingKeyPassword", JdkTools::isChangingKeyPassword),
           entry("JdkTools.isRefusingAlias", JdkTools::isRefusingAlias),
-          entry("JdkTools.isInKeytool", () -> JdkTools.isInKeytool(MAIN)),
+          entry("JdkTools.keytoolMethod", JdkTools::keytoolMethod),
           entry("KeyRead.ofOtherProvider", () -> KeyRead.ofOtherProvider().map(Witness::describe).orElse("none")),
           entry("KeyRead.ofChosenProvider", () -> KeyRead.ofChosenProvider().orElse("none")),
           entry("Runners.isCalling", Runners::isCalling),

@@ -1,7 +1,5 @@
 package io.hsmbridge.caller;
 
-import java.util.Arrays;
-
 /**
  * What keytool and jarsigner are doing. Their messages do not tell: they may be in any language.
  */
@@ -27,10 +25,15 @@ public final class JdkTools {
     return isIn(JARSIGNER, "getAliasInfo") && isIn(JARSIGNER, "error");
   }
 
-  /** Returns whether a thread is still in keytool. While the JVM ends, that means an error. */
-  public static boolean isInKeytool(Thread thread) {
-    return Arrays.stream(thread.getStackTrace())
-        .anyMatch(frame -> frame.getClassName().equals(KEYTOOL));
+  /** Returns keytool's innermost method, which tells what it reads its input for; else empty. */
+  public static String keytoolMethod() {
+    return Frames.walk(
+        frames ->
+            frames
+                .filter(frame -> frame.getClassName().equals(KEYTOOL))
+                .map(StackWalker.StackFrame::getMethodName)
+                .findFirst()
+                .orElse(""));
   }
 
   private static boolean isIn(String tool, String method) {

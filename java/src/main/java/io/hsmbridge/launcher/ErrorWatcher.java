@@ -1,21 +1,26 @@
 package io.hsmbridge.launcher;
 
 import java.io.PrintStream;
+import java.text.MessageFormat;
+import java.text.ParsePosition;
+import java.util.List;
+import java.util.stream.Stream;
 
-/** Notices a message of a tool on standard error, where its exit code does not tell the failure. */
+/** Notices messages of a tool on standard error, where its exit code does not tell the failure. */
 public final class ErrorWatcher extends PrintStream {
 
-  private final String message;
+  private final List<MessageFormat> messages;
   private volatile boolean hasSeen;
 
-  private ErrorWatcher(PrintStream stream, String message) {
+  private ErrorWatcher(PrintStream stream, List<MessageFormat> messages) {
     super(stream, true);
-    this.message = message;
+    this.messages = messages;
   }
 
-  /** Watches standard error from now on. */
-  public static ErrorWatcher install(String message) {
-    ErrorWatcher watcher = new ErrorWatcher(System.err, message);
+  /** Watches standard error from now on, for patterns of {@link MessageFormat}. */
+  public static ErrorWatcher install(String... patterns) {
+    ErrorWatcher watcher =
+        new ErrorWatcher(System.err, Stream.of(patterns).map(MessageFormat::new).toList());
     System.setErr(watcher);
     return watcher;
   }
@@ -27,7 +32,7 @@ public final class ErrorWatcher extends PrintStream {
   /** {@code println} prints its string with this method too. */
   @Override
   public void print(String text) {
-    hasSeen |= message.equals(text);
+    hasSeen |= messages.stream().anyMatch(each -> each.parse(text, new ParsePosition(0)) != null);
     ((PrintStream) out).print(text); // in the terminal's charset
   }
 }

@@ -16,18 +16,17 @@ public final class ToolAdvice {
   /** When an advice is printed. */
   public enum When {
     ALWAYS,
-    KEYTOOL_FAILS,
+    ON_FAILURE,
     JARSIGNER_LACKS_ALIAS,
     JARSIGNER_CANNOT_CONNECT
   }
 
   private record Advice(BooleanSupplier applies, String text) {}
 
-  private final Thread main = Thread.currentThread();
   private final List<Advice> all = new CopyOnWriteArrayList<>();
   private JarsignerOutput output;
+  private volatile boolean hasSucceeded;
 
-  /** Advises the tool that will run in this thread. */
   public ToolAdvice() {
     Runtime.getRuntime().addShutdownHook(new Thread(this::print, "advice"));
   }
@@ -36,7 +35,7 @@ public final class ToolAdvice {
     BooleanSupplier applies =
         switch (when) {
           case ALWAYS -> () -> true;
-          case KEYTOOL_FAILS -> () -> JdkTools.isInKeytool(main);
+          case ON_FAILURE -> () -> !hasSucceeded;
           case JARSIGNER_LACKS_ALIAS -> watchOutput()::hasRefusedAlias;
           case JARSIGNER_CANNOT_CONNECT -> watchOutput()::hasNetworkError;
         };
@@ -45,6 +44,16 @@ public final class ToolAdvice {
 
   public void clear() {
     all.clear();
+  }
+
+  /** Withdraws an advice. */
+  public void remove(String text) {
+    all.removeIf(advice -> advice.text().equals(text));
+  }
+
+  /** Any end of the JVM before this call is a failure, also one by a signal. */
+  public void noteSuccess() {
+    hasSucceeded = true;
   }
 
   private JarsignerOutput watchOutput() {

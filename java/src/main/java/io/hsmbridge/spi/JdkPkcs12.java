@@ -36,7 +36,25 @@ final class JdkPkcs12 {
           + "CAAAAAAAAAAAAgInEIAIo68GlEGS+GswQTAxMA0GCWCGSAFlAwQCAQUABCAuDdnCxjn9xOiVYN+ao30iVhtBwSQb3kFgksPPQrB2"
           + "WwQIAAAAAAAAAAACAicQ";
 
+  /**
+   * A file without encryption and MAC, with one certificate named "t". JDK 17 writes such a file
+   * only if it has read one; otherwise it takes null for the empty password.
+   */
+  private static final String UNPROTECTED_TEMPLATE =
+      "MIIBVQIBAzCCAU4GCSqGSIb3DQEHAaCCAT8EggE7MIIBNzCCATMGCSqGSIb3DQEHAaCCASQEggEgMIIBHDCCARgGCyqGSIb3DQEM"
+          + "CgEDoIHbMIHYBgoqhkiG9w0BCRYBoIHJBIHGMIHDMHegAwIBAgIBATAFBgMrZXAwDDEKMAgGA1UEAwwBdDAeFw0wMDAxMDEwMDAw"
+          + "MDBaFw0wMDAxMDEwMDAwMDBaMAwxCjAIBgNVBAMMAXQwKjAFBgMrZXADIQBlEZbqfP/dUskcjZFagUYLTSrbEG+HRPIB7XtjpZVk"
+          + "7jAFBgMrZXADQQAFywsrjS+9REkJqsnNwcFYZzlzxle9vXU60BHsiTP36eyLBQ0GVg2JGZXZaOreENgMr4SrkwNipdhtDAc7mgUM"
+          + "MSswEQYJKoZIhvcNAQkUMQQeAgB0MBYGDGCGSAGG+WatynsBATEGBgRVHSUA";
+
   private JdkPkcs12() {}
+
+  /** Returns a keystore without entries, whose file will open with any password. */
+  static KeyStore unprotected() throws GeneralSecurityException, IOException {
+    KeyStore file = load(jdk(), Base64.getDecoder().decode(UNPROTECTED_TEMPLATE), null);
+    file.deleteEntry("t");
+    return file;
+  }
 
   /** Returns a keystore without entries. */
   static KeyStore empty() throws GeneralSecurityException, IOException {

@@ -226,7 +226,8 @@ public final class KeyStoreFile {
 
   private byte[] encode(char[] password) throws GeneralSecurityException, IOException {
     foreignKeys.removeAll(chains.changed);
-    KeyStore file = reusableKeyEntries(password);
+    boolean isUnprotected = password == null && foreignKeys.isEmpty();
+    KeyStore file = isUnprotected ? JdkPkcs12.unprotected() : reusableKeyEntries(password);
     List<String> ownKeys = new ArrayList<>();
     for (String alias : chains.aliases()) {
       if ((file.isKeyEntry(name(alias)) || add(file, alias, password))

@@ -15,7 +15,7 @@ public final class KeyStoreMerge {
   private static volatile Function<KeyStoreMerge, String> listener = merge -> null;
 
   private final KeyStoreFile file;
-  private final char[] password;
+  private char[] password;
 
   private record Change(String alias, boolean isOfKey, List<Certificate> chain) {}
 
@@ -32,11 +32,19 @@ public final class KeyStoreMerge {
     listener = newListener;
   }
 
-  static void offer(KeyStoreFile file, char[] password) throws IOException {
-    String reason = listener.apply(new KeyStoreMerge(file, password));
+  /** Returns the password to store the keystore with, or null for none. */
+  static char[] offer(KeyStoreFile file, char[] password) throws IOException {
+    KeyStoreMerge merge = new KeyStoreMerge(file, password);
+    String reason = listener.apply(merge);
     if (reason != null) {
       throw Refusal.ofAnyProvider(new IOException(reason));
     }
+    return merge.password;
+  }
+
+  /** Has the keystore stored without a password, which keytool does only for the type PKCS12. */
+  public void dropPassword() {
+    password = null;
   }
 
   /**

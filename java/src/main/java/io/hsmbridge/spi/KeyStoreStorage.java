@@ -43,8 +43,7 @@ final class KeyStoreStorage {
 
   /** Persists the keys that were added since the keystore was loaded, then writes the file. */
   void store(OutputStream stream, char[] password) throws IOException {
-    KeyStoreMerge.offer(file, password);
-    byte[] content = file.write(password);
+    byte[] content = file.write(KeyStoreMerge.offer(file, password));
     if (stream == null && !file.chains().aliases().isEmpty()) {
       throw Refusal.ofAnyProvider(
           new IOException("There is no file to store the certificates in."));
