@@ -2,7 +2,6 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.finding.Refusal;
-import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -10,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.PrivateKey;
@@ -25,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.EncryptedPrivateKeyInfo;
 
 /**
@@ -33,7 +30,7 @@ import javax.crypto.EncryptedPrivateKeyInfo;
  * with this class too.
  *
  * <p>An entry's name is its alias in hexadecimal UTF-8, which keeps the letter case. As with AWS,
- * the chain of a key is in a key entry, whose key only stands in for that of the HSM. If the JDK
+ * the chain of a key is in a key entry, whose key is a {@link KeyStorePlaceholder}. If the JDK
  * cannot store a chain that way, and in older files, it is stored as trusted certificates named
  * {@code NAME}, {@code NAME.1} and so on.
  */
@@ -52,9 +49,6 @@ public final class KeyStoreFile {
 
   public static final String MARK = KeyStoreMarks.PLACEHOLDER;
 
-  /** Random keys by algorithm: other programs expect a key of the certificate's algorithm. */
-  private static final Map<String, PrivateKey> STAND_INS = new ConcurrentHashMap<>();
-
   /** The entries of the file; also the lock for reading and writing it. */
   private final KeyStoreCertificates chains = new KeyStoreCertificates();
 
@@ -63,6 +57,9 @@ public final class KeyStoreFile {
    * kept.
    */
   private final Set<String> foreignKeys = new HashSet<>();
+
+  /** The aliases whose placeholders, as earlier versions wrote them, can sign. */
+  private final Set<String> outdated = new HashSet<>();
 
   /** The keystore that was last read or written, or null, and whether PBES2 worked then. */
   private KeyStore last;
@@ -95,6 +92,7 @@ public final class KeyStoreFile {
     synchronized (chains) {
       chains.reset(Map.of(), Set.of());
       foreignKeys.clear();
+      outdated.clear();
       last = null;
       loadedWithoutPassword = false;
       if (content != null) {
@@ -143,6 +141,7 @@ public final class KeyStoreFile {
     chains.reset(found, keyAliases);
     foreignKeys.addAll(keyAliases);
     KeyStoreMarks.placeholders(content).forEach(name -> foreignKeys.remove(decode(name)));
+    KeyStoreMarks.outdatedPlaceholders(content).forEach(name -> outdated.add(decode(name)));
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     loadedWithoutPassword = password == null && raw.contains(ENCRYPTED_DATA);
@@ -241,6 +240,7 @@ public final class KeyStoreFile {
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     chains.changed.clear();
+    outdated.clear();
 
     // Readers rebuild a key's chain from all certificates, by name. If that changes it, store
     // trusted certificates.
@@ -281,6 +281,7 @@ public final class KeyStoreFile {
     for (String alias : chains.aliases()) {
       if (!chains.changed.contains(alias)
           && !foreignKeys.contains(alias)
+          && !outdated.contains(alias)
           && last.isKeyEntry(name(alias))) {
         kept.add(alias);
       }
@@ -311,7 +312,8 @@ public final class KeyStoreFile {
     if (chains.isKeyAlias(alias) && isText(alias) && password != null) {
       try {
         Set<KeyStore.Entry.Attribute> mark = KeyStoreMarks.forPlaceholder(name(alias));
-        KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(standIn(chain[0]), chain, mark);
+        PrivateKey placeholder = KeyStorePlaceholder.of(chain[0].getPublicKey());
+        KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(placeholder, chain, mark);
         file.setEntry(name(alias), entry, JdkPkcs12.protection(password));
         return true;
       } catch (GeneralSecurityException | IllegalArgumentException e) {
@@ -338,20 +340,6 @@ public final class KeyStoreFile {
     } catch (GeneralSecurityException e) {
       return false;
     }
-  }
-
-  private static PrivateKey standIn(Certificate certificate) throws GeneralSecurityException {
-    String algorithm = certificate.getPublicKey().getAlgorithm();
-    if (!STAND_INS.containsKey(algorithm)) {
-      KeyPairGenerator generator = Software.keyPairGenerator(algorithm);
-      if (algorithm.startsWith("RSA")) {
-        generator.initialize(512);
-      } else if (algorithm.equals("EC")) {
-        generator.initialize(256); // other programs cannot read BouncyCastle's default curve
-      }
-      STAND_INS.put(algorithm, generator.generateKeyPair().getPrivate());
-    }
-    return STAND_INS.get(algorithm);
   }
 
   private static String name(String alias) {

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PKCS12Attribute;
+import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Locale;
@@ -25,13 +26,17 @@ final class KeyStoreMarks {
   /** The words are part of the file's format. */
   static final String PLACEHOLDER = "hsmbridge: stands in for the key %s in the HSM";
 
+  /** Follows the mark of a placeholder, unless that is a working key of version 0.8.0 or before. */
+  private static final String CANNOT_SIGN = ", and cannot sign";
+
   private static final String CERTIFICATE = "hsmbridge: a certificate of a CloudHSM keystore";
   private static final Pattern PLACEHOLDERS = Pattern.compile(PLACEHOLDER.formatted("([0-9a-f]+)"));
+  private static final Pattern OUTDATED = Pattern.compile(PLACEHOLDERS + "(?!" + CANNOT_SIGN + ")");
 
   private KeyStoreMarks() {}
 
   static Set<KeyStore.Entry.Attribute> forPlaceholder(String name) {
-    return Set.of(new PKCS12Attribute(DESCRIPTION, PLACEHOLDER.formatted(name)));
+    return Set.of(new PKCS12Attribute(DESCRIPTION, PLACEHOLDER.formatted(name) + CANNOT_SIGN));
   }
 
   static Set<KeyStore.Entry.Attribute> forCertificate() {
@@ -40,7 +45,16 @@ final class KeyStoreMarks {
 
   /** Returns the names that the placeholders of a file were written with. */
   static Set<String> placeholders(byte[] content) {
-    return PLACEHOLDERS
+    return names(PLACEHOLDERS, content);
+  }
+
+  /** Returns the names of those placeholders that can sign. */
+  static Set<String> outdatedPlaceholders(byte[] content) {
+    return names(OUTDATED, content);
+  }
+
+  private static Set<String> names(Pattern marks, byte[] content) {
+    return marks
         .matcher(new String(content, StandardCharsets.ISO_8859_1))
         .results()
         .map(mark -> mark.group(1))
@@ -59,16 +73,14 @@ final class KeyStoreMarks {
 
     // Certificates may be in clear, and JDK 17 takes the empty password where it is given none.
     return Stream.of(password, null, new char[0])
-        .anyMatch(candidate -> hasOwnCertificate(content, candidate));
+        .anyMatch(candidate -> hasOwnEntry(content, candidate));
   }
 
-  private static boolean hasOwnCertificate(byte[] content, char[] password) {
+  private static boolean hasOwnEntry(byte[] content, char[] password) {
     try {
       KeyStore file = JdkPkcs12.open(content, password);
       for (String name : Collections.list(file.aliases())) {
-        if (file.isCertificateEntry(name)
-            && (file.getEntry(name, null).getAttributes().containsAll(forCertificate())
-                || isOwnName(name, (X509Certificate) file.getCertificate(name)))) {
+        if (isOwn(file, name, password)) {
           return true;
         }
       }
@@ -78,9 +90,28 @@ final class KeyStoreMarks {
     }
   }
 
+  /** keytool drops the mark of a key entry when it changes the password or the chain. */
+  private static boolean isOwn(KeyStore file, String name, char[] password)
+      throws GeneralSecurityException {
+    if (file.getCertificate(name) instanceof X509Certificate certificate
+        && isOwnName(name, certificate)) {
+      return true;
+    }
+    if (file.isCertificateEntry(name)) {
+      return file.getEntry(name, null).getAttributes().containsAll(forCertificate());
+    }
+
+    try {
+      return !KeyStoreFile.decode(name).equals(name)
+          && KeyStorePlaceholder.isOne(file.getKey(name, password));
+    } catch (UnrecoverableKeyException e) {
+      return false;
+    }
+  }
+
   /**
-   * Recognises a certificate from before the marks by its name. A year, a serial number or a
-   * thumbprint is hexadecimal too, but spells neither a part of the subject nor a long word.
+   * Recognises an entry without a mark by its name. A year, a serial number or a thumbprint is
+   * hexadecimal too, but spells neither a part of the subject nor a long word.
    */
   private static boolean isOwnName(String name, X509Certificate certificate) {
     String alias = KeyStoreFile.decode(name).toLowerCase(Locale.ROOT);
