@@ -40,13 +40,6 @@ public final class KeyStoreFile {
   private static final String ENCRYPTED_DATA =
       "\u0006\u0009\u002a\u0086\u0048\u0086\u00f7\r\u0001\u0007\u0006";
 
-  /**
-   * DER of the PKCS#12 type keyBag, 1.2.840.113549.1.12.10.1.1: a key in clear, which the JDK
-   * ignores.
-   */
-  private static final String KEY_BAG =
-      "\u0006\u000b\u002a\u0086\u0048\u0086\u00f7\r\u0001\u000c\n\u0001\u0001";
-
   public static final String MARK = KeyStoreMarks.PLACEHOLDER;
 
   /** The entries of the file; also the lock for reading and writing it. */
@@ -60,6 +53,9 @@ public final class KeyStoreFile {
 
   /** The aliases whose placeholders, as earlier versions wrote them, can sign. */
   private final Set<String> outdated = new HashSet<>();
+
+  /** See {@link KeyStoreStrays#certificates}. They stay in the file until the user moves them. */
+  private final Map<String, Certificate> strays = new LinkedHashMap<>();
 
   /** The keystore that was last read or written, or null, and whether PBES2 worked then. */
   private KeyStore last;
@@ -93,6 +89,7 @@ public final class KeyStoreFile {
       chains.reset(Map.of(), Set.of());
       foreignKeys.clear();
       outdated.clear();
+      strays.clear();
       last = null;
       loadedWithoutPassword = false;
       if (content != null) {
@@ -103,20 +100,19 @@ public final class KeyStoreFile {
 
   private void parse(byte[] content, char[] password) throws IOException {
     KeyStore file = JdkPkcs12.open(content, password);
-    String raw = new String(content, StandardCharsets.ISO_8859_1);
-    if (raw.contains(KEY_BAG)) {
-      throw holdsKeys("ALIAS");
-    }
 
     Map<String, List<Certificate>> found = new LinkedHashMap<>();
     Set<String> keyAliases = new HashSet<>();
     try {
-      for (String name : new TreeSet<>(Collections.list(file.aliases()))) {
+      KeyStoreStrays damage = new KeyStoreStrays(file, content, password);
+      damage.refuseKeys();
+      strays.putAll(damage.certificates());
+
+      Set<String> names = new TreeSet<>(Collections.list(file.aliases()));
+      names.removeAll(strays.keySet());
+      for (String name : names) {
         String alias = decode(name);
         if (file.isKeyEntry(name)) {
-          if (alias.equals(name) || !isText(alias)) {
-            throw holdsKeys(Quoting.forShell(name));
-          }
           keyAliases.add(alias);
         }
         List<Certificate> chain = chain(file, name);
@@ -144,7 +140,9 @@ public final class KeyStoreFile {
     KeyStoreMarks.outdatedPlaceholders(content).forEach(name -> outdated.add(decode(name)));
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
-    loadedWithoutPassword = password == null && raw.contains(ENCRYPTED_DATA);
+    loadedWithoutPassword =
+        password == null
+            && new String(content, StandardCharsets.ISO_8859_1).contains(ENCRYPTED_DATA);
   }
 
   /**
@@ -166,20 +164,8 @@ public final class KeyStoreFile {
    * Distinguishes an alias from a name that only looks like hexadecimal, such as {@code 2025} for a
    * real key.
    */
-  private static boolean isText(String alias) {
+  static boolean isText(String alias) {
     return alias.matches("[^ \\p{Cc}]\\P{Cc}*");
-  }
-
-  /** Returns the exception for a file with a real private key; the alias is quoted for a shell. */
-  private static IOException holdsKeys(String alias) {
-    return Refusal.ofThisProvider(
-        "a keystore file with private keys",
-        new IOException(
-            "This PKCS#12 file holds private keys, but those of a CloudHSM keystore are in the HSM. Move the keys into the"
-                + " HSM with `hsmbridge import FILE`. If the HSM has a key with the same alias already, or the one in the"
-                + " file was made without -storetype CloudHSM by mistake, remove that: `keytool -delete -alias "
-                + alias
-                + " -keystore FILE`."));
   }
 
   private static List<Certificate> chain(KeyStore file, String name) throws KeyStoreException {
@@ -232,6 +218,12 @@ public final class KeyStoreFile {
       if ((file.isKeyEntry(name(alias)) || add(file, alias, password))
           && !foreignKeys.contains(alias)) {
         ownKeys.add(alias);
+      }
+    }
+
+    for (Map.Entry<String, Certificate> stray : strays.entrySet()) {
+      if (chains.aliasOf(stray.getValue()) == null) {
+        file.setCertificateEntry(stray.getKey(), stray.getValue());
       }
     }
 

@@ -9,6 +9,7 @@ import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -59,6 +60,18 @@ final class KeyStoreMarks {
         .results()
         .map(mark -> mark.group(1))
         .collect(Collectors.toSet());
+  }
+
+  /** Returns the name in the mark of a key entry; empty if it has none, or cannot be read. */
+  static Optional<String> writtenName(KeyStore file, String name, char[] password) {
+    try {
+      return file.getEntry(name, new KeyStore.PasswordProtection(password)).getAttributes().stream()
+          .flatMap(attribute -> PLACEHOLDERS.matcher(attribute.getValue()).results())
+          .map(mark -> mark.group(1))
+          .findFirst();
+    } catch (GeneralSecurityException | RuntimeException e) { // as for a key without a chain
+      return Optional.empty();
+    }
   }
 
   /** See {@link KeyStoreFile#hasMarks}. */
