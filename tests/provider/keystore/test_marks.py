@@ -1,13 +1,14 @@
 """The marks by which a CloudHSM keystore file is told from an ordinary PKCS#12 file."""
 
 import pytest
+from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from bridge.importing.certificates import Certificate
 from bridge.twin.keystore_file import keystore_file, trust_store
 from provider.accounts import STORE_PASSWORD, write
 from provider.certificates import chain_for
-from provider.jca import chars, generate, java
-from provider.keystore.test_pkcs12 import add_key, name, open_pkcs12, root
+from provider.jca import IO_ERROR, chars, generate, java, refused
+from provider.keystore.jdk_files import add_key, name, open_pkcs12, root
 
 
 def has_marks(content: bytes, password: str | None = STORE_PASSWORD) -> bool:
@@ -47,6 +48,27 @@ def test_certificate_without_a_mark_is_known_by_its_name(account, alias):
     file.setCertificateEntry(name(alias), chain_for(generate("EC", "SunEC").getPublic())[0])
 
     assert has_marks(write(file))
+
+
+def test_placeholder_is_known_after_keytool_has_dropped_its_mark(account):
+    store = account.store()
+    chain = add_key(account, store, "a")
+    file = open_pkcs12(write(store))
+    file.setKeyEntry(name("a"), file.getKey(name("a"), chars(STORE_PASSWORD)), chars("changed"), chain)
+
+    assert has_marks(write(file, "changed"), "changed")
+
+
+@pytest.mark.parametrize("password", [STORE_PASSWORD, ""])
+def test_file_without_entries_has_a_mark_and_a_password(account, password):
+    content = write(account.store(), password)
+
+    assert has_marks(content, None)
+    assert not has_marks(write(open_pkcs12()))
+    assert open_pkcs12(content, password).size() == 0
+    assert load_pkcs12(content, password.encode()).additional_certs == []
+    with refused(IO_ERROR, "password was incorrect"):
+        account.store(content, "not-this-one")
 
 
 def test_ordinary_file_has_no_marks(account):

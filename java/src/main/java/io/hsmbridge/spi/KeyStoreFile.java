@@ -228,7 +228,11 @@ public final class KeyStoreFile {
     }
 
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    file.store(content, password);
+    if (file.size() == 0 && password != null) {
+      content.writeBytes(KeyStoreMarks.emptyFile(password));
+    } else {
+      file.store(content, password);
+    }
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     chains.changed.clear();

@@ -1,19 +1,26 @@
 package io.hsmbridge.spi;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PKCS12Attribute;
+import java.security.SecureRandom;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.crypto.spec.PBEParameterSpec;
 
 /**
  * The marks on the entries that hsmbridge writes into a keystore file. The mark of a key entry is
@@ -31,10 +38,38 @@ final class KeyStoreMarks {
   private static final String CANNOT_SIGN = ", and cannot sign";
 
   private static final String CERTIFICATE = "hsmbridge: a certificate of a CloudHSM keystore";
+  private static final String EMPTY = "hsmbridge: no entries ";
   private static final Pattern PLACEHOLDERS = Pattern.compile(PLACEHOLDER.formatted("([0-9a-f]+)"));
   private static final Pattern OUTDATED = Pattern.compile(PLACEHOLDERS + "(?!" + CANNOT_SIGN + ")");
 
+  /** DER of a file without entries, in hexadecimal, around its MAC and 38 bytes of salt. */
+  private static final String EMPTY_FILE =
+      "3077020103301106092a864886f70d010701a00404023000"
+          + "305f3031300d060960864801650304020105000420%s0426%s02022710";
+
+  private static final int EMPTY_FILE_ITERATIONS = 0x2710;
+
   private KeyStoreMarks() {}
+
+  /**
+   * Returns a file without entries, such as that of a keystore with only secret keys. Its mark is
+   * the start of the MAC's salt, which the JDK does not let a caller choose.
+   */
+  static byte[] emptyFile(char[] password) throws GeneralSecurityException {
+    HexFormat hex = HexFormat.of();
+    byte[] random = new byte[16];
+    new SecureRandom().nextBytes(random);
+    byte[] salt =
+        ByteBuffer.allocate(38).put(EMPTY.getBytes(StandardCharsets.US_ASCII)).put(random).array();
+
+    Mac mac = Mac.getInstance("HmacPBESHA256");
+    SecretKeyFactory keys = SecretKeyFactory.getInstance("PBE", mac.getProvider());
+    mac.init(
+        keys.generateSecret(new PBEKeySpec(password)),
+        new PBEParameterSpec(salt, EMPTY_FILE_ITERATIONS));
+    byte[] digest = mac.doFinal(hex.parseHex("3000"));
+    return hex.parseHex(EMPTY_FILE.formatted(hex.formatHex(digest), hex.formatHex(salt)));
+  }
 
   static Set<KeyStore.Entry.Attribute> forPlaceholder(String name) {
     return Set.of(new PKCS12Attribute(DESCRIPTION, PLACEHOLDER.formatted(name) + CANNOT_SIGN));
@@ -80,7 +115,7 @@ final class KeyStoreMarks {
     if (!raw.startsWith("\u0030")) { // no DER sequence
       return false;
     }
-    if (raw.contains(CERTIFICATE) || PLACEHOLDERS.matcher(raw).find()) {
+    if (raw.contains(CERTIFICATE) || raw.contains(EMPTY) || PLACEHOLDERS.matcher(raw).find()) {
       return true;
     }
 
