@@ -113,19 +113,20 @@ def test_repeating_the_steps_renews_the_certificate(follower):
     follower.types(REQUEST, CA, f"{IMPORT.script.rstrip()} --replace", SIGN, VERIFY)
 
 
-def test_without_the_store_type_jarsigner_makes_a_wrong_signature(follower):
+def test_without_the_store_type_jarsigner_makes_no_signature(follower):
     follower.types(LOGIN, KEY, "hsmbridge certificate self-signed --label code-signer --keystore wrong.p12")
     placeholder = b"code-signer".hex()
 
     output = follower.types(
         LOGIN,
         "jar --create --file wrong.jar wrong.p12",
-        f"jarsigner -keystore wrong.p12 -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD wrong.jar {placeholder}",
+        f"! jarsigner -keystore wrong.p12 -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD wrong.jar {placeholder}",
         "jarsigner -verify wrong.jar",
     )
 
-    assert "jar signed." in output
-    assert "the jar will be treated as unsigned" in output
+    assert "Could not sign data" in output
+    assert "Could not sign data" in prose_of("docs/reference/jce.md")
+    assert "jar is unsigned." in output
 
 
 def test_keytool_cannot_request_or_import_the_first_certificate(follower):
@@ -168,10 +169,30 @@ def test_a_rotation_needs_no_import_command_of_hsmbridge(follower):
     script = "".join(step.script for step in ROTATION)
     script, imports = re.subn(r"hsmbridge import (\S+) --label (\S+) --keystore", rf"{program} import \2 \1", script)
 
-    follower.types(script.replace("hsmbridge keytool", PLAIN_KEYTOOL))
+    follower.types(LOGIN, script.replace("hsmbridge keytool", PLAIN_KEYTOOL))
 
     assert imports == 2
     assert objections(home_of(follower)) == {}
+
+
+@pytest.mark.parametrize("maker", ["key", "keytool"])
+def test_a_rotation_leaves_only_the_new_key_and_its_certificate(follower, maker):
+    script = "".join(step.script for step in ROTATION)
+    if maker == "keytool":
+        new = block("new-key-by-keytool").text
+        makers = iter([new.replace("nightly-2", "nightly").replace("Nightly 2", "Nightly 1"), new])
+        pair_and_certificate = "hsmbridge key generate-asymmetric-pair .*\n.*\nhsmbridge certificate .*\n"
+        script = re.sub(pair_and_certificate, lambda _: next(makers), script)
+        assert list(makers) == []
+    else:
+        script += block("delete-public-key").text
+
+    output = follower.types(script)
+
+    assert re.findall('Signed by "(.*)"', output) == ["CN=Nightly 1", "CN=Nightly 2"]
+    listed = follower.types("hsmbridge keytool -list -keystore nightly-certificates.p12 -storetype CloudHSM")
+    left = set(re.findall(r"^(nightly[^,]*),", listed, re.MULTILINE))
+    assert left == ({"nightly"} if maker == "keytool" else {"nightly", "nightly-2-public"})
 
 
 @pytest.mark.parametrize("keytool", ["hsmbridge keytool", PLAIN_KEYTOOL], ids=["hsmbridge", "plain"])

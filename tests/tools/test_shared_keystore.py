@@ -1,10 +1,11 @@
 """Commands that change one keystore file at the same time, or are killed, lose nothing."""
 
+import subprocess
 import sys
 from contextlib import ExitStack
 
 import pytest
-from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
+from cryptography import x509
 
 from support.jvm.tools import EC_PAIR, QUICK, STORE, STOREPASS
 from support.mounting import mount_namespace
@@ -20,8 +21,9 @@ REPEAT = "Another program has changed keys.p12 meanwhile: repeat the command."
 
 def subjects(tools, password=STOREPASS):
     """Return the common names of the file's certificates, as OpenSSL reads them."""
-    found = load_pkcs12((tools.folder / "keys.p12").read_bytes(), password.encode())
-    certificates = [each.certificate for each in (found.cert, *found.additional_certs) if each]
+    command = ["openssl", "pkcs12", "-nokeys", "-in", tools.folder / "keys.p12", "-passin", f"pass:{password}"]
+    pem = subprocess.run(command, capture_output=True, check=True).stdout
+    certificates = x509.load_pem_x509_certificates(pem) if pem else []
     return {each.subject.rdns[-1].rfc4514_string() for each in certificates}
 
 

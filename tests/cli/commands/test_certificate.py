@@ -5,13 +5,13 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.curves import curve_named
 from support import forking
 from support.cli.command import ALICE, BOB, clean_environment, run
+from support.cli.importer import chains
 from support.cli.openssl import openssl
 from support.waiting import PATIENCE
 
@@ -144,9 +144,9 @@ def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp
         result = run(home, environment, *command)
         return result.exit_code, result.output
 
-    def content() -> dict[bytes | None, int]:
-        certificates = load_pkcs12(file.read_bytes(), b"store-password").additional_certs
-        return {each.friendly_name: each.certificate.serial_number for each in certificates}
+    def content() -> dict[str, int]:
+        found = chains(str(file), "store-password")
+        return {label: x509.load_der_x509_certificate(chain[0]).serial_number for label, chain in found.items()}
 
     for label, kind in (("first", ec("secp256r1")), ("second key", RSA)):
         make_pair(session, label, kind)
@@ -155,7 +155,7 @@ def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp
         advises_jarsigner = f"hsmbridge jarsigner -keystore {file} -storetype CloudHSM app.jar" in output
         assert advises_jarsigner == (kind is RSA)  # with AWS, it takes no EC key
     before = content()
-    assert set(before) == {b"first".hex().encode(), b"second key".hex().encode()}
+    assert set(before) == {"first", "second key"}
 
     code, output = fill("first")
     assert code == 1
@@ -166,4 +166,4 @@ def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp
     assert content() == before
     assert fill("first", "--replace", "--out", str(tmp_path / "crt"))[0] == 0
     assert x509.load_pem_x509_certificate((tmp_path / "crt").read_bytes()).serial_number in content().values()
-    assert {name for name, serial in content().items() if before[name] != serial} == {b"first".hex().encode()}
+    assert {name for name, serial in content().items() if before[name] != serial} == {"first"}

@@ -10,6 +10,7 @@ from provider.jca import (
     DATA,
     IO_ERROR,
     KEYSTORE_ERROR,
+    chars,
     generate,
     java,
     private_key,
@@ -18,6 +19,7 @@ from provider.jca import (
     sign,
     verifies,
 )
+from provider.keystore.jdk_files import name, open_pkcs12
 from support.engine.samples import private_info, public_info, software_rsa
 
 UMLAUT = "Schlüssel 鍵"
@@ -72,7 +74,7 @@ def empty_file(kind: str) -> bytes:
 
 
 @pytest.mark.parametrize(
-    ("make", "name"),
+    ("make", "kind"),
     [
         (lambda: empty_file("JKS"), "a JKS keystore"),
         (lambda: empty_file("JCEKS"), "a JCEKS keystore"),
@@ -83,8 +85,8 @@ def empty_file(kind: str) -> bytes:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_foreign_formats_are_named(account, make, name):
-    with refused(IO_ERROR, "is a PKCS#12 file", f"this is {name}", "hsmbridge import"):
+def test_foreign_formats_are_named(account, make, kind):
+    with refused(IO_ERROR, "is a PKCS#12 file", f"this is {kind}", "hsmbridge import"):
         account.store(make(), STORE_PASSWORD)
 
 
@@ -93,10 +95,7 @@ def test_pkcs12_file_with_a_private_key_is_refused(account, encrypted):
     key, certificate = authority()
     encryption = BestAvailableEncryption(STORE_PASSWORD.encode()) if encrypted else NoEncryption()
     content = pkcs12.serialize_key_and_certificates(b"own", key, certificate, None, encryption)
-    alias = "own" if encrypted else "ALIAS"
-    with refused(
-        IO_ERROR, "holds private keys", "hsmbridge import", f"`keytool -delete -alias {alias} -keystore FILE`"
-    ):
+    with refused(IO_ERROR, "holds private keys", "`hsmbridge import FILE`"):
         account.store(content, STORE_PASSWORD if encrypted else None)
 
 
@@ -150,7 +149,8 @@ def test_software_key_is_imported_with_one_warning(account, capfd):
     key_in_hsm = account.store(content, STORE_PASSWORD).getKey("moved", None)
     assert key_in_hsm.getEncoded() is None
     assert verifies("SHA256withRSA", public, DATA, sign("SHA256withRSA", key_in_hsm, provider=account.provider))
-    assert pkcs12.load_pkcs12(content, STORE_PASSWORD.encode()).key.private_numbers() != key.private_numbers()
+    in_file = open_pkcs12(content).getKey(name("moved"), chars(STORE_PASSWORD))
+    assert in_file.getModulus() != public.getModulus()
 
 
 def test_software_key_with_the_certificate_of_another_is_refused(account):

@@ -1,7 +1,6 @@
 """The keystore's file as PKCS#12: other programs read and change it, also with BouncyCastle before the JDK."""
 
 import os
-import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
@@ -9,63 +8,13 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import load_der_private_key
 
-from provider.accounts import STORE_PASSWORD, Account, write
-from provider.certificates import authority, chain_for, java_certificate, namesake
+from provider.accounts import STORE_PASSWORD, write
+from provider.certificates import chain_for, java_certificate, namesake
 from provider.jca import DATA, IO_ERROR, chars, generate, java, refused, sign, verifies
-from support.engine.samples import public_info
+from provider.keystore.jdk_files import add_key, chains, name, open_pkcs12, protection, root
 from support.examples.projects import libraries
 from support.needs import needs
-
-
-def name(alias: str) -> str:
-    return alias.encode().hex()
-
-
-def open_pkcs12(content: bytes | None = None, password: str = STORE_PASSWORD) -> Any:
-    """Open a file as PKCS#12, with the first provider that can."""
-    store = java("java.security.KeyStore").getInstance("PKCS12")
-    store.load(None if content is None else java("java.io.ByteArrayInputStream")(content), chars(password))
-    return store
-
-
-def protection(password: str = STORE_PASSWORD) -> Any:
-    return java("java.security.KeyStore$PasswordProtection")(chars(password))
-
-
-def add_key(account: Account, store: Any, alias: str, algorithm: str = "EC") -> list[Any]:
-    pair = generate(algorithm, account.provider, 255 if algorithm == "Ed25519" else None)
-    chain = chain_for(pair.getPublic())
-    store.setKeyEntry(alias, pair.getPrivate(), None, chain)
-    return list(chain)
-
-
-def chains(store: Any) -> dict[str, list[Any]]:
-    """Return the aliases that have certificates, with them."""
-    found = {str(alias): store.getCertificateChain(alias) or [store.getCertificate(alias)] for alias in store.aliases()}
-    return {alias: list(chain) for alias, chain in found.items() if chain[0] is not None}
-
-
-def root() -> Any:
-    return java_certificate(authority()[1])
-
-
-@pytest.mark.parametrize("algorithm", ["RSA", "EC", "Ed25519"])
-def test_other_programs_find_a_stand_in_key(account, algorithm):
-    store = account.store()
-    chain = add_key(account, store, "Schlüssel 𠮷", algorithm)
-    store.setCertificateEntry("Root", root())
-    content = write(store)
-
-    file = open_pkcs12(content)
-    assert chains(file) == {name("Schlüssel 𠮷"): chain, name("Root"): [root()]}
-    assert file.isCertificateEntry(name("Root"))
-    key = file.getEntry(name("Schlüssel 𠮷"), protection()).getPrivateKey()
-    stand_in = load_der_private_key(bytes(key.getEncoded()), None)
-    assert public_info(stand_in.public_key()) != bytes(chain[0].getPublicKey().getEncoded())
-    command = ["openssl", "pkcs12", "-noenc", "-passin", f"pass:{STORE_PASSWORD}"]
-    assert subprocess.run(command, input=content, capture_output=True, check=True).stdout.count(b"BEGIN CERT") == 3
 
 
 @pytest.mark.parametrize("password", [STORE_PASSWORD, "changed since"])
@@ -227,3 +176,22 @@ def test_file_damaged_by_the_jdk_behind_bouncycastle_is_repaired(account, bouncy
         file.setCertificateEntry(name("root"), root())
         content = write(account.store(write(file), STORE_PASSWORD))
     assert chains(account.store(content, STORE_PASSWORD)) == {"root": [root()]}
+
+
+@needs("mvn")
+@pytest.mark.parametrize("bouncycastle", ["jdk15on", "jdk18on"], indirect=True)
+def test_bouncycastle_reads_all_placeholders_and_signs_with_none_of_rsa_or_eddsa(account, bouncycastle):
+    store = account.store()
+    signatures = {"RSA": "SHA256withRSA", "Ed25519": "EdDSA"}
+    wanted = {algorithm: add_key(account, store, algorithm, algorithm) for algorithm in ("EC", *signatures)}
+    content = write(store)
+
+    with bouncycastle(1):
+        assert chains(account.store(content, STORE_PASSWORD)) == wanted
+        assert chains(account.store(write(account.store()), STORE_PASSWORD)) == {}
+        file = open_pkcs12(content)
+        for algorithm, signature in signatures.items():
+            key = file.getKey(name(algorithm), chars(STORE_PASSWORD))
+            assert key is not None
+            with pytest.raises(java("java.security.GeneralSecurityException")):
+                sign(signature, key, provider="BC")

@@ -17,7 +17,7 @@ import java.util.Base64;
  */
 record KeyStorePlaceholder(String algorithm, String pkcs8) implements PrivateKey {
 
-  /** Each placeholder has these words as its private value. {@code hsmbridge import} knows them. */
+  /** Each placeholder has these words in place of a number. {@code hsmbridge import} knows them. */
   private static final String WORDS = "hsmbridge: only a placeholder";
 
   /**
@@ -37,11 +37,12 @@ record KeyStorePlaceholder(String algorithm, String pkcs8) implements PrivateKey
           + "ZGVyAgECAgECAgEBAgEBAgEB";
 
   /**
-   * On secp112r1, which the JDK knows and does not implement. BouncyCastle and OpenSSL implement
-   * it, but the private value is too large for it.
+   * On secp112r1, which the JDK knows and does not implement. OpenSSL refuses the public point.
+   * BouncyCastle can sign with it: with a key that it refuses, it would not open the file at all.
    */
   private static final String EC =
-      "MDsCAQAwEAYHKoZIzj0CAQYFK4EEAAYEJDAiAgEBBB1oc21icmlkZ2U6IG9ubHkgYSBwbGFjZWhvbGRlcg==";
+      "ME4CAQAwEAYHKoZIzj0CAQYFK4EEAAYENzA1AgEBBA5wbGFjZWhvbGRlci4uLqEgAx4AaHNtYnJpZGdlOiBv"
+          + "bmx5IGEgcGxhY2Vob2xkZXI=";
 
   /**
    * For all other algorithms: no signature takes an X25519 key. Every EdDSA key that loads can
