@@ -85,23 +85,21 @@ final class KeyStoreStrays {
           + quoted(keys)
           + ". "
           + moveOut(keys)
-          + "\nIf they belong in the HSM, then run `hsmbridge import strays.p12 --keystore FILE`.";
+          + " If they belong in the HSM, then run `hsmbridge import strays.p12 --keystore FILE`.";
     }
     return rule + " If it is a CloudHSM keystore file, " + CAUSE + ". " + moveOut(keys);
   }
 
   private static String moveOut(List<String> keys) {
-    StringBuilder text =
-        new StringBuilder("Move them to a file of their own, with the JDK's keytool:");
+    List<String> steps = new ArrayList<>();
     for (String name : keys) {
-      text.append(
-          command(
-              "-importkeystore -srckeystore FILE -srcalias "
-                  + Quoting.forShell(name)
-                  + " -destkeystore strays.p12"));
-      text.append(delete(name));
+      steps.add(
+          "-importkeystore -srckeystore FILE -srcalias "
+              + Quoting.forShell(name)
+              + " -destkeystore strays.p12");
+      steps.add(delete(name));
     }
-    return text.toString();
+    return "Move them to a file of their own " + withKeytool(steps);
   }
 
   /**
@@ -133,19 +131,16 @@ final class KeyStoreStrays {
 
   private static String hiding(String name, String alias) {
     String saved = "stray-" + name.replaceAll("[^\\w.-]", "_") + ".pem";
+    String export =
+        "-exportcert -rfc -alias %s -file %s -keystore FILE"
+            .formatted(Quoting.forShell(name), saved);
     return "The keystore file has a second certificate for "
         + quoted(List.of(alias))
         + ", because "
         + CAUSE
-        + ". That certificate is not used. Move it to a file of its own, with the JDK's keytool:"
-        + command(
-            "-exportcert -rfc -alias "
-                + Quoting.forShell(name)
-                + " -file "
-                + saved
-                + " -keystore FILE")
-        + delete(name)
-        + "\nIf it is a CA's reply, append the CA's certificates to that file. Then run `hsmbridge keytool"
+        + ". That certificate is not used. Move it to a file of its own "
+        + withKeytool(List.of(export, delete(name)))
+        + " If it is a CA's reply, append the CA's certificates to that file. Then run `hsmbridge keytool"
         + " -importcert -noprompt -alias "
         + Quoting.forShell(alias)
         + " -file "
@@ -171,19 +166,17 @@ final class KeyStoreStrays {
   }
 
   private static String renamed(String name, String before) {
+    String undo =
+        "-changealias -alias %s -destalias %s -keystore FILE"
+            .formatted(Quoting.forShell(name), before);
     return "The keystore file has the entry for "
         + quoted(List.of(KeyStoreFile.decode(before)))
         + " under the name "
         + quoted(List.of(name))
         + ", because "
         + CAUSE
-        + ". That has renamed no key in the HSM. Undo it with the JDK's keytool:"
-        + command(
-            "-changealias -alias "
-                + Quoting.forShell(name)
-                + " -destalias "
-                + before
-                + " -keystore FILE");
+        + ". That has renamed no key in the HSM. Undo it "
+        + withKeytool(List.of(undo));
   }
 
   private static boolean isOwnName(String name) {
@@ -192,11 +185,13 @@ final class KeyStoreStrays {
   }
 
   private static String delete(String name) {
-    return command("-delete -alias " + Quoting.forShell(name) + " -keystore FILE");
+    return "-delete -alias " + Quoting.forShell(name) + " -keystore FILE";
   }
 
-  private static String command(String arguments) {
-    return "\n  `keytool " + arguments + "`";
+  private static String withKeytool(List<String> steps) {
+    return steps.stream()
+        .collect(
+            Collectors.joining("`, then `keytool ", "with the JDK's keytool: `keytool ", "`."));
   }
 
   private static String quoted(List<String> names) {
