@@ -40,8 +40,6 @@ public final class KeyStoreFile {
   private static final String ENCRYPTED_DATA =
       "\u0006\u0009\u002a\u0086\u0048\u0086\u00f7\r\u0001\u0007\u0006";
 
-  public static final String MARK = KeyStoreMarks.PLACEHOLDER;
-
   /** The entries of the file; also the lock for reading and writing it. */
   private final KeyStoreCertificates chains = new KeyStoreCertificates();
 

@@ -32,7 +32,7 @@ final class KeyStoreMarks {
   private static final String DESCRIPTION = "2.5.4.13";
 
   /** The words are part of the file's format. */
-  static final String PLACEHOLDER = "hsmbridge: stands in for the key %s in the HSM";
+  private static final String PLACEHOLDER = "hsmbridge: stands in for the key %s in the HSM";
 
   /** Follows the mark of a placeholder, unless that is a working key of version 0.8.0 or before. */
   private static final String CANNOT_SIGN = ", and cannot sign";
