@@ -17,6 +17,9 @@ from bridge.importing.certificates import Certificate, by_subject, chain_from, p
 
 Progress = Callable[[str, int, int], None]  # task, finished items, total
 
+_PLACEHOLDER_WORDS = b"hsmbridge: only a placeholder"
+"""In each key of the provider's ``KeyStorePlaceholder``. The one for EC does not load."""
+
 
 @dataclass(frozen=True)
 class SourceKey:
@@ -176,4 +179,4 @@ def is_placeholder(key: SourceKey) -> bool:
 
     if not label.isprintable() or not key.chain:
         return False
-    return public_key_of(key.value) not in (None, key.chain[0].public_key)
+    return _PLACEHOLDER_WORDS in key.value or public_key_of(key.value) not in (None, key.chain[0].public_key)

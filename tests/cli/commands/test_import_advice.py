@@ -192,3 +192,12 @@ def test_the_label_of_an_alias_is_named(importer, kind):
 
 def test_the_source_is_not_the_keystore_file(importer):
     importer.refuses("named.p12 --keystore ./named.p12", "--keystore and FILE are both the file named.p12")
+
+
+def test_the_placeholder_of_an_ec_key_is_known(importer):
+    shell("openssl ecparam -genkey -name prime256v1 -noout -out curve.pem")
+    shell("openssl req -x509 -key curve.pem -subj /CN=x >>curve.pem")
+    importer.imports("curve.pem")
+    Path("keys.p12").rename("other.p12")
+
+    importer.refuses("other.p12", "only placeholders", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
