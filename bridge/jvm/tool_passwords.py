@@ -11,6 +11,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 import jpype
@@ -109,16 +110,20 @@ def _may_bring_password(call: ToolCall) -> bool:
         return _has_waiting_input()
 
     # keytool will wait for its certificate anyway, and would skip the lines before it.
-    stream = jpype.JClass("java.lang.System").in_
-    stream.mark(2)
-    start = bytes(stream.readNBytes(2))
-    stream.reset()
-    return bool(start) and start not in _CERTIFICATE_STARTS
+    with suppress(jpype.JClass("java.io.IOException")):  # keytool reports it
+        stream = jpype.JClass("java.lang.System").in_
+        stream.mark(2)
+        start = bytes(stream.readNBytes(2))
+        stream.reset()
+        return bool(start) and start not in _CERTIFICATE_STARTS
+    return False
 
 
 def _has_waiting_input() -> bool:
-    # If standard input is closed, another file may have its number.
-    return bool(sys.__stdin__ and jpype.JClass("java.lang.System").in_.available())
+    with suppress(jpype.JClass("java.io.IOException")):  # a device may not tell
+        # If standard input is closed, another file may have its number.
+        return bool(sys.__stdin__ and jpype.JClass("java.lang.System").in_.available())
+    return False
 
 
 def _refuse_questions(options: str) -> None:
