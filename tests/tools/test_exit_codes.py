@@ -27,7 +27,7 @@ def signer(kept, authority):
 
 
 def test_a_copy_with_a_failed_entry_fails_in_any_language(any_tools, signer):
-    output = any_tools.keytool("-J-Duser.language=de", *EXPORT, "-noprompt", code=1)
+    output = any_tools.keytool("-J-Duser.language=fr", *EXPORT, "-noprompt", code=1)
 
     assert "Extractable: 'signer'" in output
     assert "root," in signer.stock("keytool", "-list", "-keystore", "copy.p12", "-storepass", STOREPASS)

@@ -130,7 +130,7 @@ final class KeyStoreStrays {
   }
 
   private static String hiding(String name, String alias) {
-    String saved = "stray-" + name.replaceAll("[^\\w.-]", "_") + ".pem";
+    String saved = "stray-%s.pem".formatted(name.replaceAll("[^\\w.-]", "_"));
     String export =
         "-exportcert -rfc -alias %s -file %s -keystore FILE"
             .formatted(Quoting.forShell(name), saved);
