@@ -24,7 +24,7 @@ class Kind(StrEnum):
     KEYSTORE = "a keystore"
     PRIVATE_KEY = "a private key"
     BACKUP = "a backup of a cluster"
-    BACKUP_KEY = "the key file of a backup"
+    SECRET_KEY = "a secret key, such as that of a backup"  # noqa: S105 - its description
     MASKED_KEY = "a masked key"
     WRAPPED_KEY = "a wrapped key"
     MASTER_KEY = "the master key of an HSM"
@@ -53,7 +53,7 @@ _BEGINNINGS = (
     (Kind.PRIVATE_KEY, rb"PuTTY-User-Key-File-|---- BEGIN SSH2 ENCRYPTED PRIVATE"),
     (Kind.PRIVATE_KEY, rb'(?=\s*\{.*"kty"\s*:).*"[dk]"\s*:'),  # JSON Web Key
     (Kind.BACKUP, rb"hsmbridge backup \d"),
-    (Kind.BACKUP_KEY, rb"[\w-]{43}\r?\n?\Z"),  # as `cluster backup` generates it
+    (Kind.SECRET_KEY, rb"(?:[\w+/-]{43}=?|[0-9a-fA-F]{64})\r?\n?\Z"),  # 256 bits in Base64 or hexadecimal
     (Kind.MASKED_KEY, rb"HSMM[\x01-\x08]"),
     (Kind.WRAPPED_KEY, rb"hsmbridge wrapped key \d"),
     (Kind.MASTER_KEY, rb'\{\s*"format": "hsmbridge master key'),

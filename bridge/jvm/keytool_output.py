@@ -8,7 +8,7 @@ from __future__ import annotations
 import itertools
 import os
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -40,12 +40,12 @@ class KeytoolOutput:
         has_keystore: whether there is a draft of a keystore, and not of a certificate or the like.
     """
 
-    def __init__(self, call: ToolCall, stack: ExitStack, on_store: Callable[[], None]) -> None:
+    def __init__(self, call: ToolCall, stack: ExitStack, on_store: Sequence[Callable[[], None]]) -> None:
         """Make the draft, if the command writes a file.
 
         Args:
             stack: removes the draft, and releases the file's lock.
-            on_store: is called before a CloudHSM keystore makes its new keys persistent.
+            on_store: are called before a CloudHSM keystore makes its new keys persistent; ``HsmError`` stops it.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if a draft does not fit on the disk.
@@ -109,19 +109,19 @@ class KeytoolOutput:
         try:
             self._stack.enter_context(file.lock)
             newer = _content(file.path)
+            # A conversion begins with an empty keystore, so it would leave the others' entries unconverted.
+            if newer != self._before and (self._backup or not merge.apply(self._before, newer)):
+                return changed_meanwhile(self._name)
+            for step in self._on_store:
+                step()
         except HsmError as error:
             return error.message
         except OSError as error:
             return self._write_error(error).message
 
-        # A conversion begins with an empty keystore, so it would leave the others' entries unconverted.
-        if newer != self._before and (self._backup or not merge.apply(self._before, newer)):
-            return changed_meanwhile(self._name)
         self._before = newer
-
         if newer is not None and self._keeps_password and lacks_password(newer):
             merge.dropPassword()
-        self._on_store()
         return None
 
     def publish(self) -> bool:

@@ -17,14 +17,15 @@ from bridge.jvm.keystore_advice import Advice, KeystoreAdviser, When
 from bridge.jvm.keystore_view import KeystoreView
 from bridge.jvm.tool_call import GENERATING_COMMANDS, SIGN, SIGNING_COMMANDS, ToolCall
 from bridge.jvm.tool_remedies import Remedies
-from bridge.jvm.tool_store_type import is_cloudhsm_file
 from bridge.quoting import printable
+from bridge.system.streams import is_terminal
 
 
 class ToolAdvice:
     """Has advice printed when the tool ends, which it may do without returning to Python."""
 
-    def __init__(self, call: ToolCall, remedies: Remedies) -> None:
+    def __init__(self, call: ToolCall, remedies: Remedies, on_passwords: Iterable[str]) -> None:
+        """Advise a call. The notes ``on_passwords`` explain a terminal's prompt, or a failure to open the file."""
         self._call = call
         self._remedies = remedies
         self._kind = jpype.JClass("io.hsmbridge.launcher.ToolAdvice")
@@ -33,6 +34,12 @@ class ToolAdvice:
 
         if call.command in GENERATING_COMMANDS and call.keystores and not call.keystore.is_cloudhsm:
             warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
+        for note in on_passwords:
+            if is_terminal(sys.stdin):
+                warn(note)
+            else:
+                self._add([Advice(note)])
+
         self._add(self._general)
         jpype.JClass("io.hsmbridge.spi.KeyStoreView").listen(self._on_load)
 
@@ -100,17 +107,8 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
         label = call.alias or "LABEL"
         yield Advice(f"{rule} {remedies.certify(label)}")
 
-    if call.command == "-importkeystore":
-        yield from _on_copy(call, remedies)
-
-
-def _on_copy(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
-    source = call.source
-    if source.is_cloudhsm and call.keystore.is_cloudhsm:
+    if call.command == "-importkeystore" and call.source.is_cloudhsm and keystore.is_cloudhsm:
         why = "Both keystores have the same keys, so keytool copies only certificates."
-        yield Advice(f"{why} {remedies.back_up()}", When.ALWAYS)
-    elif not source.is_cloudhsm and not call.alias and is_cloudhsm_file(call, source):
-        why = f"No key of the HSM was copied: {printable(source.file)} has only their certificates, and placeholders."
         yield Advice(f"{why} {remedies.back_up()}", When.ALWAYS)
 
 

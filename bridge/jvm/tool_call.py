@@ -167,6 +167,11 @@ class ToolCall:
             return []
         return [self.keystore]
 
+    def option(self, keystore: Keystore, name: str) -> str:
+        """Return a keystore's option, such as ``storetype``, as the command's help spells it."""
+        is_destination = self.command == "-importkeystore" and keystore.prefix == "-"
+        return f"-dest{name}" if is_destination else f"{keystore.prefix}{name}"
+
     def password(self, keystore: Keystore) -> str | None:
         """Return the password that an option gives a keystore; empty if only the tool can read it."""
         option = f"{keystore.prefix}storepass"
@@ -186,8 +191,8 @@ class ToolCall:
         added = []
         arguments = list(self.arguments)
         for option in options:
-            if option in self.positions:
-                arguments[self.positions[option]] = value
+            if (position := self.positions.get(_SYNONYMS.get(option, option))) is not None:
+                arguments[position] = value
             else:
                 added += [option, value]
         return [*added, *arguments]

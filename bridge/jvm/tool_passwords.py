@@ -12,7 +12,6 @@ import os
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import NamedTuple
 
 import jpype
 
@@ -39,52 +38,71 @@ _ANSWERS = {
 _CERTIFICATE_STARTS = (b"--", b"\x30\x80", b"\x30\x81", b"\x30\x82", b"\x30\x83")  # PEM, and DER
 
 
-class Supplied(NamedTuple):
-    """The arguments to add, and what to tell the user before the tool runs, and if it creates the file."""
+class Passwords:
+    """What hsmbridge supplies to one call.
 
-    arguments: list[str]
-    notes: list[str]
-    if_created: list[str]
-
-
-def supply_passwords(call: ToolCall, origin: str, if_missing: Sequence[str]) -> Supplied:
-    """Choose the keystores that get the password of ``HSMBRIDGE_KEYSTORE_PASSWORD``, and guard standard input.
-
-    Args:
-        origin: where the variable has its value from.
-        if_missing: notes for a call that needs the variable, if that has no value.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if a new file would need a password from a pipe, or may be offered one.
+    Attributes:
+        arguments: for the tool.
+        notes: why a keystore gets no password.
     """
-    password = os.environ.get(KEYSTORE_PASSWORD)
-    supplied = Supplied([], [], [])
-    for keystore in _without_password(call):
-        file = printable(keystore.file)
-        is_new = keystore.is_missing and keystore is call.keystore and call.command in CREATING_COMMANDS
-        by_variable = [f"{keystore.prefix}storepass:env", KEYSTORE_PASSWORD]
 
-        if is_new and not is_terminal(sys.stdin) and (not password or _may_bring_password(call)):
-            why = f"{file} is new, and no file gets its first password from standard input, except on a terminal."
-            remedy = f"Add `{' '.join(by_variable)}`, which gives it the password in {origin}."
-            unset = [] if password else ["Set that variable first.", *if_missing]
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, " ".join([why, remedy, *unset]))
+    def __init__(self, call: ToolCall, origin: str, if_missing: Sequence[str]) -> None:
+        """Choose the keystores that get the password of ``HSMBRIDGE_KEYSTORE_PASSWORD``, and guard standard input.
 
-        if password and _accepts(keystore, password):
-            supplied.arguments.extend(by_variable)
-            if is_new:
-                supplied.if_created.append(f"The password for {file} is the one in {origin}.")
-        elif not is_new and _accepts(keystore, _ANY_PASSWORD):
-            supplied.arguments.extend([f"{keystore.prefix}storepass", _ANY_PASSWORD])
-        elif not password:
-            supplied.notes.extend(if_missing)
-        elif not _has_waiting_input():
-            supplied.notes.append(f"{file} has another password than the one in {origin}.")
+        Args:
+            origin: where the variable has its value from.
+            if_missing: notes for a call that needs the variable, if that has no value.
 
-    if supplied.arguments and not is_terminal(sys.stdin):
-        _refuse_questions(" ".join(supplied.arguments))
-    supplied.arguments.extend(_key_passwords(call))
-    return supplied
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if a new file would need a password from a pipe, or may be offered one.
+        """
+        self._call = call
+        self._origin = origin
+        self._gives_first = False
+        self.arguments: list[str] = []
+        self.notes: list[str] = []
+
+        password = os.environ.get(KEYSTORE_PASSWORD)
+        for keystore in _without_password(call):
+            is_new = keystore.is_missing and keystore is call.keystore and call.command in CREATING_COMMANDS
+            if is_new and not is_terminal(sys.stdin) and (not password or _may_bring_password(call)):
+                raise self._first_password_error([] if password else ["Set that variable first.", *if_missing])
+
+            if password and _accepts(keystore, password):
+                self.arguments += [f"{call.option(keystore, 'storepass')}:env", KEYSTORE_PASSWORD]
+                self._gives_first |= is_new
+            elif not is_new and _accepts(keystore, _ANY_PASSWORD):
+                self.arguments += [call.option(keystore, "storepass"), _ANY_PASSWORD]
+            elif password:
+                self.notes.append(f"{printable(keystore.file)} has another password than the one in {origin}.")
+            else:
+                self.notes += if_missing
+
+        if self.arguments and not is_terminal(sys.stdin):
+            _refuse_questions(" ".join(self.arguments))
+        self.arguments += _key_passwords(call)
+
+    def check_before_store(self) -> None:
+        """Look once more for a password of a new file, because a pipe's writer may be slow.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if input is waiting.
+        """
+        if self._gives_first and not _reads_certificate(self._call) and _has_piped_input():
+            raise self._first_password_error([])
+
+    def describe_new_file(self) -> str:
+        """Return a sentence on the password that the call has given its file; empty if it has given none."""
+        if not self._gives_first:
+            return ""
+        return f"The password for {printable(self._call.keystore.file)} is the one in {self._origin}."
+
+    def _first_password_error(self, more: Sequence[str]) -> HsmError:
+        keystore = self._call.keystore
+        why = f"{printable(keystore.file)} is new, and no file gets its first password from a pipe."
+        option = self._call.option(keystore, "storepass")
+        remedy = f"To use the one in {self._origin}, add `{option}:env {KEYSTORE_PASSWORD}`."
+        return HsmError(ReturnCode.ARGUMENTS_BAD, " ".join([why, remedy, *more]))
 
 
 def _without_password(call: ToolCall) -> list[Keystore]:
@@ -105,9 +123,13 @@ def _accepts(keystore: Keystore, password: str) -> bool:
     return os.path.isfile(keystore.file) and not refuses(regular_file_bytes(keystore.file), password)
 
 
+def _reads_certificate(call: ToolCall) -> bool:
+    return call.command == "-importcert" and "-file" not in call.options
+
+
 def _may_bring_password(call: ToolCall) -> bool:
-    if call.command != "-importcert" or "-file" in call.options or not sys.__stdin__:
-        return _has_waiting_input()
+    if not _reads_certificate(call) or not sys.__stdin__:
+        return _has_piped_input()
 
     # keytool will wait for its certificate anyway, and would skip the lines before it.
     with suppress(jpype.JClass("java.io.IOException")):  # keytool reports it
@@ -119,17 +141,17 @@ def _may_bring_password(call: ToolCall) -> bool:
     return False
 
 
-def _has_waiting_input() -> bool:
+def _has_piped_input() -> bool:
     with suppress(jpype.JClass("java.io.IOException")):  # a device may not tell
         # If standard input is closed, another file may have its number.
-        return bool(sys.__stdin__ and jpype.JClass("java.lang.System").in_.available())
+        return bool(sys.__stdin__ and not is_terminal(sys.stdin) and jpype.JClass("java.lang.System").in_.available())
     return False
 
 
 def _refuse_questions(options: str) -> None:
     messages = {
         method: f"hsmbridge: A call without a password option takes answers only from a terminal, so add {answer}. "
-        f"To pipe the answer, add `{options}`, and pipe no password before it. Nothing was changed."
+        f"To pipe the answer, add `{options}`, and pipe no password before it. Nothing was stored."
         for method, answer in _ANSWERS.items()
     }
     jpype.JClass("io.hsmbridge.launcher.QuestionGuard").install(jpype.JClass("java.util.HashMap")(messages))

@@ -19,7 +19,7 @@ from bridge.jvm.launcher import call_main
 from bridge.jvm.signals import private_value
 from bridge.jvm.tool_advice import ToolAdvice, warn
 from bridge.jvm.tool_call import GENERATING_COMMANDS, NO_FILE, VERIFY, ToolCall, read_call
-from bridge.jvm.tool_passwords import supply_passwords
+from bridge.jvm.tool_passwords import Passwords
 from bridge.jvm.tool_remedies import Remedies
 from bridge.jvm.tool_store_type import refuse_other_type
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
@@ -93,25 +93,22 @@ class ToolRun:
         """Call the tool's main method, and return the exit code, unless the tool ends the process itself.
 
         Raises:
-            HsmError: as :func:`supply_passwords` and :class:`KeytoolOutput`.
+            HsmError: as :class:`Passwords` and :class:`KeytoolOutput`.
         """
         call = _with_chain_in_file(self._call)
-        passwords = supply_passwords(call, self._defaults.password_origin, self._defaults.unusable_lines)
-        for note in passwords.notes:
-            warn(note)
-
+        passwords = Passwords(call, self._defaults.password_origin, self._defaults.unusable_lines)
         file = "keys.p12" if call.keystore.file == NO_FILE else call.keystore.file
-        advice = ToolAdvice(call, Remedies(self._defaults.program, file))
+        advice = ToolAdvice(call, Remedies(self._defaults.program, file), passwords.notes)
         errors = _watch_keytool() if call.tool == "keytool" else None
 
         with ExitStack() as stack:
-            output = KeytoolOutput(call, stack, advice.note_storing)
+            output = KeytoolOutput(call, stack, [passwords.check_before_store, advice.note_storing])
             code = call_main(replace(self._command, arguments=[*passwords.arguments, *output.arguments]))
             is_written = output.publish()
 
         if is_written:
             advice.note_stored()
-            for note in passwords.if_created:
+            if note := passwords.describe_new_file():
                 warn(note)
 
         if code or (output.has_keystore and not is_written) or (errors and errors.hasSeen()):

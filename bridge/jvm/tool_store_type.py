@@ -22,7 +22,7 @@ from bridge.store.disk.layout import KEYSTORE_PASSWORD
 
 
 def refuse_other_type(call: ToolCall, program: str, jvm_options: Sequence[str]) -> None:
-    """Let a call only read such a file, and only if it names the other type.
+    """Let a call only look at the certificates of such a file, and only if it names the other type.
 
     Args:
         program: ``hsmbridge`` with its own options.
@@ -36,7 +36,7 @@ def refuse_other_type(call: ToolCall, program: str, jvm_options: Sequence[str]) 
         return
 
     mended = replace(call, arguments=_without_secrets(call))
-    arguments = mended.with_value("CloudHSM", *(f"{keystore.prefix}storetype" for keystore in misused))
+    arguments = mended.with_value("CloudHSM", *(call.option(keystore, "storetype") for keystore in misused))
     for_jvm = [re.sub("(?is)(password=).*", r"\1PASSWORD", f"-J{option}") for option in jvm_options]
     command = " ".join([program, call.tool, *map(for_shell, [*for_jvm, *arguments])])
     raise HsmError(
@@ -46,12 +46,6 @@ def refuse_other_type(call: ToolCall, program: str, jvm_options: Sequence[str]) 
     )
 
 
-def is_cloudhsm_file(call: ToolCall, keystore: Keystore) -> bool:
-    """Return whether a keystore's file has hsmbridge's marks, whatever type the call gives it."""
-    password = call.password(keystore) or os.environ.get(KEYSTORE_PASSWORD, "")
-    return has_marks(regular_file_bytes(keystore.file), password)
-
-
 def _is_misused(call: ToolCall, keystore: Keystore) -> bool:
     if keystore.is_cloudhsm:
         return False
@@ -59,8 +53,12 @@ def _is_misused(call: ToolCall, keystore: Keystore) -> bool:
     if keystore.is_selected and call.command in GENERATING_COMMANDS:
         return True
 
-    only_reads = keystore is call.source or call.command not in (*WRITING_COMMANDS, *SIGNING_COMMANDS)
-    return not (only_reads and f"{keystore.prefix}storetype" in call.options) and is_cloudhsm_file(call, keystore)
+    only_looks = call.command not in (*WRITING_COMMANDS, *SIGNING_COMMANDS)
+    if only_looks and "-storetype" in call.options:
+        return False
+
+    password = call.password(keystore) or os.environ.get(KEYSTORE_PASSWORD, "")
+    return has_marks(regular_file_bytes(keystore.file), password)
 
 
 def _without_secrets(call: ToolCall) -> list[str]:

@@ -5,8 +5,10 @@ import ssl
 from types import SimpleNamespace
 
 import pytest
+from cryptography import x509
 
 from bridge.twin.keystore_file import keystore_file
+from support.jvm.authority import write_trust
 from support.jvm.tools import EC_PAIR, STORE, STOREPASS
 
 OTHER = "another-password"
@@ -71,21 +73,36 @@ def test_the_file_of_a_declared_hsm_is_known_too(signer, authority):
     assert "-storetype CloudHSM" in refused(signer, "keytool", *EC_PAIR, "-keystore", "keys.p12")
 
 
+def test_a_file_with_only_certificates_is_known_without_its_password(any_tools, signer):
+    file = ("-keystore", "cas.p12")
+    any_tools.keytool("-importcert", "-noprompt", "-file", "crt", *file, "-storepass", OTHER, "-storetype", "CloudHSM")
+
+    assert "-storetype CloudHSM" in refused(signer, "keytool", *EC_PAIR, *file)
+    assert "1 entry" in any_tools.stock("keytool", "-list", *file, "-storepass", OTHER)
+    signer.run(["openssl", "pkcs12", "-in", "cas.p12", "-noout", "-passin", f"pass:{OTHER}"], 0, "")
+
+
 @pytest.mark.parametrize("option", [(":env", "MINE"), (":file", "password.txt")], ids=["env", "file"])
-def test_a_file_with_only_certificates_is_known_by_the_password_of_the_call(signer, option):
+def test_an_old_file_is_known_by_the_password_of_the_call(signer, authority, option):
     (signer.folder / "password.txt").write_text(f"{OTHER}\r\n")
-    tools = signer.changed(MINE=OTHER)
-    file = ("-keystore", "cas.p12", f"-storepass{option[0]}", option[1])
-    tools.keytool("-importcert", "-noprompt", "-file", "crt", *file, "-storetype", "CloudHSM")
+    root = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
+    write_trust(signer.folder / "old.p12", OTHER, **{b"company-root".hex(): root})
+    file = ("-keystore", "old.p12", f"-storepass{option[0]}", option[1])
 
-    assert "-storetype CloudHSM" in refused(tools, "keytool", *EC_PAIR, *file)
+    assert "-storetype CloudHSM" in refused(signer.changed(MINE=OTHER), "keytool", *EC_PAIR, *file)
 
 
-def test_a_call_that_names_the_other_type_may_read_the_file(signer):
+def test_a_call_that_names_the_other_type_may_look_at_the_file_but_not_copy_it(signer):
     assert b"signer".hex() in signer.keytool("-list", *UNTYPED, "-storetype", "PKCS12")
 
-    output = signer.hosted(*COPY, "-srckeystore", "keys.p12", "-srcstoretype", "PKCS12", "-destkeystore", "copy.p12")
-    assert "No key of the HSM was copied" in output
+    copy = (*COPY, "-srckeystore", "keys.p12", "-srcstoretype", "PKCS12", "-destkeystore", "trust.p12")
+    assert "-srcstoretype CloudHSM" in refused(signer, *copy)
+
+
+def test_a_trust_store_keeps_its_aliases_if_it_is_used_as_a_cloudhsm_file(signer):
+    signer.hosted("certificate", "self-signed", "--label=signer", "--keystore=trust.p12", quick=False)
+
+    signer.stock("keytool", "-list", "-alias", "root", "-keystore", "trust.p12", "-storepass", STOREPASS)
 
 
 def test_another_file_needs_no_type_and_gets_no_advice(signer):

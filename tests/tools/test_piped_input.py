@@ -1,5 +1,6 @@
 """The one rule for passwords: what keytool and jarsigner do if their standard input is no terminal."""
 
+import os
 import ssl
 import sys
 import zipfile
@@ -126,7 +127,7 @@ def test_a_question_stops_the_call_and_names_its_option(any_tools, signer, argum
         output = tool.end(1)
 
     assert f"so add {option}" in output
-    assert OPTION in output
+    assert OPTION[2:] in output
     assert (signer.folder / "keys.p12").read_bytes() == before
     assert signer.keys().keys() == {"signer"}
 
@@ -153,9 +154,22 @@ def test_waiting_input_stops_a_call_that_would_create_a_file(signer, redirection
     assert signer.keys().keys() == {"signer"}
 
 
+def test_input_that_comes_while_the_key_is_made_stops_the_call_too(signer):
+    os.mkfifo(signer.folder / "slow")  # keytool opens this while it reads its options, after hsmbridge's first look
+
+    with WaitingTool(signer, "keytool", *EC_PAIR, *NEW_FILE, "-keypass:file", "slow") as tool:
+        with open(signer.folder / "slow", "w") as slow:
+            tool.input.write(f"{OTHER}\n{OTHER}\n".encode())
+            slow.write(STOREPASS)
+        assert OPTION in tool.end(1)
+
+    assert not (signer.folder / "new.p12").exists()
+    assert signer.keys().keys() == {"signer"}
+
+
 def test_a_new_file_needs_the_option_if_hsmbridge_has_no_password(tools):
     with WaitingTool(tools, "keytool", *PAIR) as tool:
-        assert f"{OPTION}, which gives it the password in HSMBRIDGE_KEYSTORE_PASSWORD. Set" in tool.end(1)
+        assert f"add {OPTION}. Set that variable first." in tool.end(1)
 
 
 def test_a_terminal_gives_a_new_file_its_password_and_is_asked_for_no_other(tools):

@@ -100,7 +100,7 @@ def _check_backup_file(file: Path) -> None:
 def _check_key_file(key_file: Path) -> None:
     """Refuse a file that has another job: whoever replaces or deletes it would lose this backup too."""
     kind = kind_of_file(key_file)
-    if kind not in (None, Kind.BACKUP_KEY):
+    if kind not in (None, Kind.SECRET_KEY):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"{key_file} is {kind}, not a key file: "

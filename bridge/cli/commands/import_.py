@@ -258,7 +258,8 @@ def _missing_keys(session: Session, user: str, source: Source, extractable: bool
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}: "
-                "delete that key, or change its label, with `hsmbridge key`. Nothing was changed.",
+                "give the new key another with --label, or relabel that key with `hsmbridge key set-attribute`. "
+                "Nothing was changed.",
             )
     return missing
 

@@ -167,7 +167,7 @@ keytool = JdkTool(
     f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
 alias. The keystore file holds their certificates.
 
-{_PASSWORDS} Such a call takes no answers from a pipe.
+{_PASSWORDS} Without a password option, keytool takes no answers from a pipe.
 
 Example:
 {indent(FIRST_KEY, "  ")}""",

@@ -131,6 +131,8 @@ def _load_with_kept_password(path: Path, content: bytes | None, home: Path) -> K
     except HsmError as error:
         if error.code is not ReturnCode.PIN_INCORRECT:
             raise
+        login = printable(home / LOGIN)
+        click.echo(f"hsmbridge: {printable(path)} has another password than the one in {login}.", err=True)
         # Ask for the file's own password, also in a terminal that has loaded the kept login.
         if is_terminal(sys.stdin):
             os.environ.pop(KEYSTORE_PASSWORD, None)

@@ -82,8 +82,8 @@ def test_the_clone_of_a_protected_cluster_has_its_passphrase(tmp_path):
 @pytest.mark.parametrize(
     ("key", "target", "why"),
     [
-        ("tuesday.backup", "backup.key", "backup.key is the key file of a backup"),
-        ("monday.backup", "backup.key", "backup.key is the key file of a backup"),
+        ("tuesday.backup", "backup.key", "backup.key is a secret key, such as that of a backup"),
+        ("monday.backup", "backup.key", "backup.key is a secret key, such as that of a backup"),
         ("tuesday.backup", "own.key", "own.key is no backup"),
         ("monday.backup", "tuesday.backup", "monday.backup is a backup of a cluster, not a key file"),
         ("../home/master.key", "tuesday.backup", "is the master key of an HSM, not a key file"),

@@ -52,6 +52,9 @@ public final class KeyStoreFile {
   /** The aliases whose placeholders, as earlier versions wrote them, can sign. */
   private final Set<String> outdated = new HashSet<>();
 
+  /** The aliases of certificates that other programs wrote, and still look for by that name. */
+  private final Set<String> plainNames = new HashSet<>();
+
   /** See {@link KeyStoreStrays#certificates}. They stay in the file until the user moves them. */
   private final Map<String, Certificate> strays = new LinkedHashMap<>();
 
@@ -63,8 +66,7 @@ public final class KeyStoreFile {
 
   /**
    * Returns whether hsmbridge wrote a file as a CloudHSM keystore, even if another program has
-   * changed it since. It never throws. The password may be null or wrong; only a file without key
-   * entries needs it.
+   * changed it since. It never throws. The password may be null or wrong; few files need it.
    */
   public static boolean hasMarks(byte[] content, char[] password) {
     return KeyStoreMarks.areIn(content, password);
@@ -87,6 +89,7 @@ public final class KeyStoreFile {
       chains.reset(Map.of(), Set.of());
       foreignKeys.clear();
       outdated.clear();
+      plainNames.clear();
       strays.clear();
       last = null;
       loadedWithoutPassword = false;
@@ -116,6 +119,9 @@ public final class KeyStoreFile {
         List<Certificate> chain = chain(file, name);
         if (!chain.isEmpty() && !isInAnotherChain(file, name)) {
           found.put(alias, chain);
+        }
+        if (alias.equals(name) && chain.size() == 1) {
+          plainNames.add(alias);
         }
       }
     } catch (KeyStoreException e) {
@@ -200,7 +206,7 @@ public final class KeyStoreFile {
                     + " them. Load it again with the password."));
       }
       try {
-        return encode(password);
+        return KeyStoreMarks.inClear(encode(password), password);
       } catch (GeneralSecurityException e) {
         throw new IOException("The certificates cannot be written: " + e.getMessage(), e);
       }
@@ -209,6 +215,7 @@ public final class KeyStoreFile {
 
   private byte[] encode(char[] password) throws GeneralSecurityException, IOException {
     foreignKeys.removeAll(chains.changed);
+    plainNames.removeAll(chains.changed);
     boolean isUnprotected = password == null && foreignKeys.isEmpty();
     KeyStore file = isUnprotected ? JdkPkcs12.unprotected() : reusableKeyEntries(password);
     List<String> ownKeys = new ArrayList<>();
@@ -226,11 +233,7 @@ public final class KeyStoreFile {
     }
 
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    if (file.size() == 0 && password != null) {
-      content.writeBytes(KeyStoreMarks.emptyFile(password));
-    } else {
-      file.store(content, password);
-    }
+    file.store(content, password);
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     chains.changed.clear();
@@ -303,6 +306,10 @@ public final class KeyStoreFile {
   private boolean add(KeyStore file, String alias, char[] password)
       throws GeneralSecurityException {
     Certificate[] chain = chains.chain(alias).toArray(new Certificate[0]);
+    if (plainNames.contains(alias)) {
+      file.setCertificateEntry(alias, chain[0]);
+      return false;
+    }
     if (chains.isKeyAlias(alias) && isText(alias) && password != null) {
       try {
         Set<KeyStore.Entry.Attribute> mark = KeyStoreMarks.forPlaceholder(name(alias));

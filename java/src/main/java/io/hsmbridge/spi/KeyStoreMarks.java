@@ -1,19 +1,19 @@
 package io.hsmbridge.spi;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PKCS12Attribute;
-import java.security.SecureRandom;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,37 +38,55 @@ final class KeyStoreMarks {
   private static final String CANNOT_SIGN = ", and cannot sign";
 
   private static final String CERTIFICATE = "hsmbridge: a certificate of a CloudHSM keystore";
-  private static final String EMPTY = "hsmbridge: no entries ";
+  private static final String SALT = "hsmbridge:";
   private static final Pattern PLACEHOLDERS = Pattern.compile(PLACEHOLDER.formatted("([0-9a-f]+)"));
   private static final Pattern OUTDATED = Pattern.compile(PLACEHOLDERS + "(?!" + CANNOT_SIGN + ")");
 
-  /** DER of a file without entries, in hexadecimal, around its MAC and 38 bytes of salt. */
-  private static final String EMPTY_FILE =
-      "3077020103301106092a864886f70d010701a00404023000"
-          + "305f3031300d060960864801650304020105000420%s0426%s02022710";
-
-  private static final int EMPTY_FILE_ITERATIONS = 0x2710;
+  /** The end of a file as the JDK writes it: a MAC with SHA-256, its salt and its iterations. */
+  private static final Pattern MAC_DATA =
+      Pattern.compile(
+          "(?s)\\x30.\\x30\\x31\\x30\\x0d\\x06\\x09\\x60\\x86\\x48\\x01\\x65\\x03\\x04\\x02\\x01\\x05\\x00"
+              + "\\x04\\x20(.{32})\\x04\\x14(.{20})\\x02[\\x01-\\x03](.{1,3})\\z");
 
   private KeyStoreMarks() {}
 
   /**
-   * Returns a file without entries, such as that of a keystore with only secret keys. Its mark is
-   * the start of the MAC's salt, which the JDK does not let a caller choose.
+   * Gives a file without placeholders a mark in clear. That is the start of the MAC's salt, which
+   * the JDK does not let a caller choose. A file with another kind of MAC, or none, stays as it is.
    */
-  static byte[] emptyFile(char[] password) throws GeneralSecurityException {
-    HexFormat hex = HexFormat.of();
-    byte[] random = new byte[16];
-    new SecureRandom().nextBytes(random);
-    byte[] salt =
-        ByteBuffer.allocate(38).put(EMPTY.getBytes(StandardCharsets.US_ASCII)).put(random).array();
+  static byte[] inClear(byte[] content, char[] password) throws GeneralSecurityException {
+    String raw = new String(content, StandardCharsets.ISO_8859_1);
+    Matcher macData = MAC_DATA.matcher(raw);
+    if (PLACEHOLDERS.matcher(raw).find() || !macData.find()) {
+      return content;
+    }
 
+    byte[] salt = bytes(SALT + macData.group(2).substring(SALT.length()));
     Mac mac = Mac.getInstance("HmacPBESHA256");
     SecretKeyFactory keys = SecretKeyFactory.getInstance("PBE", mac.getProvider());
     mac.init(
-        keys.generateSecret(new PBEKeySpec(password)),
-        new PBEParameterSpec(salt, EMPTY_FILE_ITERATIONS));
-    byte[] digest = mac.doFinal(hex.parseHex("3000"));
-    return hex.parseHex(EMPTY_FILE.formatted(hex.formatHex(digest), hex.formatHex(salt)));
+        keys.generateSecret(new PBEKeySpec(password == null ? new char[0] : password)),
+        new PBEParameterSpec(salt, new BigInteger(bytes(macData.group(3))).intValue()));
+
+    // RFC 7292, section 4: the MAC covers the octets in PFX, after its version, in ContentInfo,
+    // after its type.
+    int contentInfo = valueAt(content, 0) + 3;
+    int octets = valueAt(content, valueAt(content, valueAt(content, contentInfo) + 11));
+    mac.update(content, octets, macData.start() - octets);
+    return ByteBuffer.wrap(content.clone())
+        .put(macData.start(1), mac.doFinal())
+        .put(macData.start(2), salt)
+        .array();
+  }
+
+  /** Returns where the value begins of the DER element at a position. */
+  private static int valueAt(byte[] der, int position) {
+    int length = der[position + 1];
+    return position + 2 + (length < 0 ? length & 0x7f : 0);
+  }
+
+  private static byte[] bytes(String raw) {
+    return raw.getBytes(StandardCharsets.ISO_8859_1);
   }
 
   static Set<KeyStore.Entry.Attribute> forPlaceholder(String name) {
@@ -115,7 +133,9 @@ final class KeyStoreMarks {
     if (!raw.startsWith("\u0030")) { // no DER sequence
       return false;
     }
-    if (raw.contains(CERTIFICATE) || raw.contains(EMPTY) || PLACEHOLDERS.matcher(raw).find()) {
+    if (raw.contains(CERTIFICATE)
+        || PLACEHOLDERS.matcher(raw).find()
+        || MAC_DATA.matcher(raw).results().anyMatch(mac -> mac.group(2).startsWith(SALT))) {
       return true;
     }
 
