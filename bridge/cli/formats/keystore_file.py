@@ -70,6 +70,8 @@ def stage_certificates(
                 if _content(path) != before:
                     raise HsmError(ReturnCode.FUNCTION_FAILED, changed_meanwhile(path))
                 put()
+            if before is None:
+                _name_new_password(path, home)
 
         yield publish
 
@@ -107,8 +109,6 @@ def _load(path: Path, content: bytes | None, home: Path | None) -> KeyStoreFile:
         return _open(path, content, AskedPasswords(path, KEYSTORE_PASSWORD))
 
     check = partial(_check_new_password, path)
-    if os.environ.get(KEYSTORE_PASSWORD):
-        _name_password(path, KEYSTORE_PASSWORD)
     return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
 
 
@@ -123,7 +123,6 @@ def _load_with_kept_password(path: Path, content: bytes | None, home: Path) -> K
     if content is None:
         password = strip_bom_and_newline(kept)
         _check_new_password(path, password)
-        _name_password(path, home / LOGIN)
         return KeyStoreFile(None, password)
 
     try:
@@ -139,8 +138,12 @@ def _load_with_kept_password(path: Path, content: bytes | None, home: Path) -> K
         return None
 
 
-def _name_password(path: Path, origin: str | Path) -> None:
-    click.echo(f"hsmbridge: The password for {printable(path)} is the one in {printable(origin)}.", err=True)
+def _name_new_password(path: Path, home: Path | None) -> None:
+    """Say where a new file has its password from, unless the user has typed it."""
+    kept = kept_login(home).get(KEYSTORE_PASSWORD)
+    if given := os.environ.get(KEYSTORE_PASSWORD, kept):
+        origin = home / LOGIN if home and given == kept else KEYSTORE_PASSWORD
+        click.echo(f"hsmbridge: The password for {printable(path)} is the one in {printable(origin)}.", err=True)
 
 
 def _open(path: Path, content: bytes, passwords: Passwords) -> KeyStoreFile:
