@@ -52,6 +52,7 @@ FOR_RELEASE = (
     "tests/docs/test_container_block.py",
     "tests/docs/test_journey.py",
     "tests/docs/test_pages.py",
+    "tests/docs/test_signing.py",
     "tests/examples/",
     "tests/jvm/test_endings.py",
     "tests/jvm/test_signals.py",
@@ -62,6 +63,7 @@ FOR_RELEASE = (
     "tests/release/",
     "tests/runtime/",
     "tests/speed/",
+    "tests/testing/test_neighbours.py",
     "tests/testing/test_one_process.py",
 )
 """The files and folders whose slow tests wait for ``.ci/run all``. Their quick and smoke tests stay in the gate.
