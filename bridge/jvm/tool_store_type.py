@@ -20,6 +20,9 @@ from bridge.jvm.tool_call import (
 from bridge.quoting import for_shell, printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
 
+_INLINE_SECRET = re.compile(r"(?is)^(-[^=]*(?:pass(?:word|phrase)?|pin|new)=).*")
+"""A system property such as ``-J-DHSM_PASSWORD=…``, or the slip ``-storepass=…``."""
+
 
 def refuse_other_type(call: ToolCall, program: str, jvm_options: Sequence[str]) -> None:
     """Let a call only look at the certificates of such a file, and only if it names the other type.
@@ -37,8 +40,9 @@ def refuse_other_type(call: ToolCall, program: str, jvm_options: Sequence[str]) 
 
     mended = replace(call, arguments=_without_secrets(call))
     arguments = mended.with_value("CloudHSM", *(call.option(keystore, "storetype") for keystore in misused))
-    for_jvm = [re.sub("(?is)(password=).*", r"\1PASSWORD", f"-J{option}") for option in jvm_options]
-    command = " ".join([program, call.tool, *map(for_shell, [*for_jvm, *arguments])])
+    for_jvm = [f"-J{option}" for option in jvm_options]
+    words = [_INLINE_SECRET.sub(r"\1PASSWORD", word) for word in (*for_jvm, *arguments)]
+    command = " ".join([program, call.tool, *map(for_shell, words)])
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
         f"{printable(misused[0].file)} is a keystore file of the type CloudHSM, but {call.tool} would open it as "
@@ -65,7 +69,8 @@ def _without_secrets(call: ToolCall) -> list[str]:
     arguments = list(call.arguments)
     for position in call.secrets:
         if arguments[position] == os.environ.get(KEYSTORE_PASSWORD):
-            arguments[position - 1 : position + 1] = [f"{arguments[position - 1]}:env", KEYSTORE_PASSWORD]
+            arguments[position - 1] += ":env"
+            arguments[position] = KEYSTORE_PASSWORD
         else:
             arguments[position] = "PASSWORD"
     return arguments

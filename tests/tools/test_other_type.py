@@ -58,7 +58,8 @@ def test_the_call_is_refused_with_a_mended_command_that_works(signer, command):
 
 
 def test_the_mended_command_shows_no_other_password(signer):
-    secrets = ("-keypass", OTHER, "-keypass", OTHER, f"-J-DHSM_PASSWORD={OTHER}")
+    inline = (f"-J-DHSM_PASSWORD={OTHER}", f"-J-Dhsmbridge.passphrase={OTHER}", f"-storepass={OTHER}")
+    secrets = (*inline, "-keypass", OTHER, "-keypass", OTHER)
 
     mended = refused(signer, "keytool", *EC_PAIR, *UNTYPED, *secrets)
 
