@@ -68,13 +68,14 @@ class Passwords:
             if is_new and not is_terminal(sys.stdin) and (not password or _may_bring_password(call)):
                 raise self._first_password_error([] if password else ["Set that variable first.", *if_missing])
 
+            option = call.option(keystore, "storepass")
             if password and _accepts(keystore, password):
-                self.arguments += [f"{call.option(keystore, 'storepass')}:env", KEYSTORE_PASSWORD]
+                self.arguments += [f"{option}:env", KEYSTORE_PASSWORD]
                 self._gives_first |= is_new
-            elif not is_new and _accepts(keystore, _ANY_PASSWORD):
-                self.arguments += [call.option(keystore, "storepass"), _ANY_PASSWORD]
             elif password:
                 self.notes.append(f"{printable(keystore.file)} has another password than the one in {origin}.")
+            elif not is_new and _accepts(keystore, _ANY_PASSWORD):
+                self.arguments += [option, _ANY_PASSWORD]
             else:
                 self.notes += if_missing
 
@@ -109,11 +110,11 @@ def _without_password(call: ToolCall) -> list[Keystore]:
     """Return the CloudHSM keystores whose password the tool would ask for."""
     # A file that is converted in place keeps the password of the source.
     keystores = [call.source] if call.is_in_place else call.keystores
-    return [
-        keystore
-        for keystore in keystores
-        if keystore.is_cloudhsm and not {f"{keystore.prefix}storepass", f"{keystore.prefix}protected"} & {*call.options}
-    ]
+    return [keystore for keystore in keystores if keystore.is_cloudhsm and not _has_option(call, keystore)]
+
+
+def _has_option(call: ToolCall, keystore: Keystore) -> bool:
+    return f"{keystore.prefix}storepass" in call.options or f"{keystore.prefix}protected" in call.options
 
 
 def _accepts(keystore: Keystore, password: str) -> bool:
