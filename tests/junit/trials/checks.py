@@ -2,10 +2,13 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
-from bridge.engine.findings.rules.libraries import PAGE
 from junit.trials.running import Outcome, Result, Trial
-from support.docs.pages import prose_of
+from support.docs.pages import PAGES, prose_of
+
+PAGE = "docs/java/libraries.md"
+REMEDY_PAGES = [page for page in PAGES if page.startswith("docs/java/remedies/")]
 
 _NO_MESSAGES = ("configure-jce ", "keys.load(")
 _ONLY_THE_FINDING = "java.lang.AssertionError: This may fail in production."
@@ -38,7 +41,7 @@ def _assert_shows_finding(trial: Trial, usual: Outcome) -> None:
     assert re.search(r"Place: .*Test\.java:\d+\)", shown), shown
     if trial.section:
         anchor = trial.section if trial.link is None else trial.link
-        assert (f"{PAGE}#{anchor}" if anchor else "page on libraries") in shown
+        assert (f"{sections()[anchor].page}#{anchor}" if anchor else "page on libraries") in shown
 
 
 def _assert_works(outcome: Outcome) -> None:
@@ -48,12 +51,12 @@ def _assert_works(outcome: Outcome) -> None:
 
 def check_messages(trials: Sequence[Trial], outcomes: Mapping[str, Outcome]) -> None:
     """Assert that the trials print each message that their sections quote, which is any code with a blank."""
-    sections = {trial.section for trial in trials}
+    anchors = {trial.section for trial in trials}
     quoted = {
         code
-        for anchor, text in sections_of_page().items()
-        if anchor in sections
-        for code in re.findall(r"`([^`]*)`", text)
+        for anchor, section in sections().items()
+        if anchor in anchors
+        for code in re.findall(r"`([^`]*)`", section.prose)
         if " " in code and not code.startswith(_NO_MESSAGES)
     }
     printed = "".join(outcome.trace for outcome in outcomes.values())
@@ -62,8 +65,16 @@ def check_messages(trials: Sequence[Trial], outcomes: Mapping[str, Outcome]) -> 
     assert {message for message in quoted if message not in printed} == set()
 
 
-def sections_of_page() -> dict[str, str]:
-    """Return the prose under each heading, by its anchor."""
-    _, *parts = re.split(r"(?m)^#+ (.*)", prose_of(PAGE))
-    anchors = [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in parts[::2]]
-    return dict(zip(anchors, parts[1::2], strict=True))
+class Section(NamedTuple):
+    page: str
+    prose: str
+
+
+def sections() -> dict[str, Section]:
+    """Return what stands under each heading of the pages on libraries, by its anchor."""
+    found = {}
+    for page in (*REMEDY_PAGES, PAGE):
+        _, *parts = re.split(r"(?m)^#+ (.*)", prose_of(page))
+        for heading, prose in zip(parts[::2], parts[1::2], strict=True):
+            found[re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")] = Section(page, prose)
+    return found

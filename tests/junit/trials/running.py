@@ -38,7 +38,7 @@ class Trial:
         usual: the test of the documented way, as ``Class.method``.
         finding: what hsmbridge says of that way, unless it works.
         remedied: the test with the remedy, which passes; empty if there is no remedy.
-        section: the anchor of the remedy in docs/java/libraries.md.
+        section: the anchor of the remedy in its group's page, in docs/java/remedies.
         message: a part of the failure. It is needed where no finding shows that the test fails for the right reason.
         link: the anchor that the failure names, if the HSM cannot tell this use from another; empty if it has none.
         is_alone: ``remedied`` has another cluster, and so a JVM of its own.

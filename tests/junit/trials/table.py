@@ -4,9 +4,9 @@ import importlib
 import re
 from pathlib import Path
 
-from bridge.engine.findings.rules.libraries import PAGE
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
+from junit.trials.checks import PAGE
 from junit.trials.running import Result, Trial, jars_in
 from support.paths import ROOT
 
@@ -29,13 +29,13 @@ def with_tables(page: str) -> str:
 
 def _table(name: str) -> str:
     jars = jars_in(group(name).FOLDER)
-    return _HEAD + "".join(_row(trial, jars) for trial in group(name).TRIALS)
+    return _HEAD + "".join(_row(trial, name, jars) for trial in group(name).TRIALS)
 
 
-def _row(trial: Trial, jars: list[Path]) -> str:
+def _row(trial: Trial, name: str, jars: list[Path]) -> str:
     library = f"{trial.library} {_version(trial.artifact, jars)}" if trial.artifact else trial.library
     finding = f"[{trial.finding}](../reference/findings.md#{trial.finding})" if trial.finding else ""
-    return f"| {library} | {trial.use} | {_result(trial)} | {finding} |\n".replace("|  |", "| |")
+    return f"| {library} | {trial.use} | {_result(trial, name)} | {finding} |\n".replace("|  |", "| |")
 
 
 def _version(artifact: str, jars: list[Path]) -> str:
@@ -43,12 +43,12 @@ def _version(artifact: str, jars: list[Path]) -> str:
     return version.removesuffix(".Final")
 
 
-def _result(trial: Trial) -> str:
+def _result(trial: Trial, name: str) -> str:
     if trial.result is Result.WORKS:
         return trial.result
     is_habit = trial.finding and FINDINGS[trial.finding].effect is Effect.HABIT
     words = "harms under load" if is_habit else trial.result
-    return f"{words}: [{'remedy' if trial.remedied else 'no remedy'}](#{trial.section})"
+    return f"{words}: [{'remedy' if trial.remedied else 'no remedy'}](remedies/{name}.md#{trial.section})"
 
 
 if __name__ == "__main__":

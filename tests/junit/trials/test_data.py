@@ -112,7 +112,7 @@ TRIALS = (
         section="tink",
         link="",
     ),
-    _tink("encrypt a keyset with [your own `Aead`](#tink)", "TinkTest.encryptsKeyset"),
+    _tink("encrypt a keyset with [your own `Aead`](remedies/data.md#tink)", "TinkTest.encryptsKeyset"),
     _encryption_sdk("encrypt with RSA in `JceMasterKey`", "EncryptionSdkTest.encryptsWithRsa"),
     _encryption_sdk(
         "encrypt with AES in `JceMasterKey`",

@@ -1,8 +1,8 @@
 """The manual's page and the product's table of libraries say what the trials show."""
 
-from bridge.engine.findings.rules.libraries import LIBRARIES, PAGE
+from bridge.engine.findings.rules.libraries import LIBRARIES
 from bridge.engine.findings.rules.table import FINDINGS
-from junit.trials.checks import sections_of_page
+from junit.trials.checks import PAGE, sections
 from junit.trials.table import GROUPS, group, with_tables
 from support.docs.pages import text_of
 from support.needs import needs
@@ -19,9 +19,9 @@ def test_the_tables_are_those_of_the_trials():
 
 
 def test_each_remedy_has_its_section_and_its_findings():
-    assert {row.section for row in LIBRARIES} - sections_of_page().keys() == set()
-    assert {name for row in LIBRARIES for name in row.findings} - FINDINGS.keys() == set()
+    assert [row for page, row in LIBRARIES if sections()[row.section].page != page] == []
+    assert {name for _, row in LIBRARIES for name in row.findings} - FINDINGS.keys() == set()
 
 
 def test_a_trial_shows_the_remedy_of_each_known_library():
-    assert {row.section for row in LIBRARIES if row.classes} - {trial.section for trial in TRIALS} == set()
+    assert {row.section for _, row in LIBRARIES if row.classes} - {trial.section for trial in TRIALS} == set()

@@ -1,0 +1,48 @@
+"""What we know of libraries, whose calls a team cannot change. tests/junit/trials shows each row with the real one."""
+
+import re
+from collections.abc import Collection, Sequence
+
+from bridge.engine.findings.rules.libraries import data, documents, tls, tokens, unknown
+from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy
+from bridge.engine.findings.rules.rule import FindingRule
+from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
+
+_DOMAIN_OF_ENTRY = re.compile(r" via (\w+\.\w+)")
+
+LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
+    (table.PAGE, row) for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
+]
+"""Each row with its page. The first that fits applies, so a library stands before those that it calls."""
+
+
+def has_line_of_team(place: str) -> bool:
+    """Return whether a place names the team's own code. One of PKCS#11 does not, nor may one on a library's thread."""
+    return "(" in place and not place.endswith(IN_A_LIBRARY)
+
+
+def remedy_at(rule: FindingRule, places: Sequence[str], details: Collection[str]) -> str:
+    """Return the remedies that work at the places of a finding with these details, each once."""
+    remedies = (_library_remedy(rule, place, details) or rule.remedy_for(details, way_of(place)) for place in places)
+    return ". ".join(dict.fromkeys(remedies)) or rule.remedy_for(details)
+
+
+def _library_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
+    way = way_of(place)
+    if way not in (Way.CODE, Way.LIBRARY):
+        return ""
+
+    call, _, _ = place.partition(WITH_KEY_FROM)
+    for page, row in LIBRARIES:
+        fits = any(each in call for each in row.classes) if row.classes else way is Way.LIBRARY
+        if fits and rule.name in row.findings and (not row.detail or row.detail in details):
+            return f"{_way_to(row, call)}{row.remedy} (see hsmbridge's {page}#{row.section})"
+    return ""
+
+
+def _way_to(row: LibraryRemedy, call: str) -> str:
+    """Return a sentence if the team reaches the row's library only through another."""
+    entry = _DOMAIN_OF_ENTRY.search(call)
+    if entry is None or not row.classes or any(entry[1] in each for each in row.classes):
+        return ""
+    return f"You reach this library through {entry[1]}. "

@@ -1,0 +1,67 @@
+"""Remedies for any library that the other tables do not know."""
+
+from bridge.engine.findings.rules.libraries.remedy import (
+    ANY_LIBRARY,
+    LEAKED_KEYS,
+    NO_BYTES,
+    NO_PROVIDER,
+    SEARCHES,
+    LibraryRemedy,
+)
+
+PAGE = "docs/java/libraries.md"
+
+_REFUSED_CALLS = (
+    "ecdsa-p1363",
+    "missing-service",
+    "more-key-specs",
+    "names-by-oid",
+    "provider-rule",
+    "short-names",
+    "unsupported-algorithm",
+)
+_KEEP_THE_KEYSTORE = (
+    "The library copies or changes the keystore. Give it a `KeyManagerFactory` or an `SSLContext` that you have made "
+    "from CloudHSM's keystore, or the key itself"
+)
+_DATA_KEY = (
+    "Keep the library's work on data out of the HSM: give it a data key in software, and let the HSM only encrypt and "
+    "decrypt that key"
+)
+
+REMEDIES = (
+    LibraryRemedy(
+        ANY_LIBRARY, ("key-in-other-provider",), _KEEP_THE_KEYSTORE, "a-library-copies-the-keystore", "KeyStore"
+    ),
+    LibraryRemedy(ANY_LIBRARY, ("refused-entry",), _KEEP_THE_KEYSTORE, "a-library-copies-the-keystore"),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        NO_PROVIDER,
+        "Give the library the provider CloudHSM, or turn off its choice of another, such as BouncyCastle. If it names "
+        "none, prefer CloudHSM for its algorithm with the JDK's security property `jdk.security.provider.preferred`; "
+        "for RSASSA-PSS and AES-GCM, rather give it your own signer or cipher",
+        "a-library-chooses-another-provider",
+    ),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        NO_BYTES,
+        "Some libraries go on without them. If this one fails, use a part of its API that keeps the key as an object, "
+        "or give it your own signer or cipher",
+        "a-library-needs-the-keys-bytes",
+    ),
+    LibraryRemedy(ANY_LIBRARY, (*LEAKED_KEYS, "gcm-iv-not-read"), _DATA_KEY, "a-library-needs-the-keys-bytes"),
+    LibraryRemedy(ANY_LIBRARY, ("too-much-data",), _DATA_KEY, "a-library-needs-the-keys-bytes", "AES-GCM"),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        SEARCHES,
+        "Find the key once, and give the library that key, or key managers of `SunX509`, in place of the keystore",
+        "a-library-searches-for-each-operation",
+    ),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        _REFUSED_CALLS,
+        "Unless the library falls back by itself, look for its option that avoids this call, such as another "
+        "algorithm. Or give it your own signer or cipher",
+        "another-library",
+    ),
+)
