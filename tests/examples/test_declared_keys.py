@@ -12,7 +12,7 @@ pytestmark = needs("mvn")
 
 PASSES = "hsmbridge: Nothing was used that AWS is known to refuse."
 FILE = "src/test/resources/hsmbridge.properties"
-PREFERRED = ROOT / "tests/junit/trials/tls/preferred.security"
+PREFERRED = ROOT / "examples/remedies/tls/preferred.security"
 TESTS = "src/test/java/com/example/invoices"
 
 

@@ -16,9 +16,11 @@ from bridge.production.judge import Finding, judge
 from bridge.production.report_file import observations_from_json
 from junit.runs import JUnit, jars_of
 from support.examples.projects import libraries
+from support.paths import ROOT
 from support.short_lived import compile_java
 
 HERE = Path(__file__).parent
+REMEDIES = ROOT / "examples/remedies"
 
 
 class Result(StrEnum):
@@ -42,7 +44,8 @@ class Trial:
         message: a part of the failure. It is needed where no finding shows that the test fails for the right reason.
         link: the anchor that the failure names, if the HSM cannot tell this use from another; empty if it has none.
         is_alone: ``remedied`` has another cluster, and so a JVM of its own.
-        options: those of the JVM for ``remedied``, which then has a JVM of its own. ``{folder}`` is the trial's.
+        options: those of the JVM for ``remedied``, which then has a JVM of its own. ``{remedies}`` is the group's
+            folder in examples/remedies.
     """
 
     library: str
@@ -91,7 +94,8 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
         jar for jar in jars_of("newest") if jar.name.startswith(("junit-", "opentest4j", "apiguardian", "jspecify"))
     ]
     jars = [extension, *junit, *jars_in(folder)]
-    sources = [*folder.glob("*.java"), *HERE.glob("common/*.java")]
+    remedies = REMEDIES / folder.name
+    sources = [*folder.glob("*.java"), *remedies.glob("*.java"), *HERE.glob("common/*.java")]
     # The libraries have annotations of others, which nobody needs at run time.
     classes = compile_java(sources, work / "classes", "--release", "17", "-Xlint:all,-classfile,-path", libraries=jars)
 
@@ -104,7 +108,7 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
 
     outcomes: dict[str, Outcome] = {}
     for jvm, names in classes_by_jvm.items():
-        options = [option.format(folder=folder) for option in jvm.options]
+        options = [option.format(remedies=remedies) for option in jvm.options]
         outcomes |= _run(JUnit("newest", classes, jars, work), folder, dict.fromkeys(names), options)
     return outcomes
 

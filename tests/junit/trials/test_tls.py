@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tls"
 NO_BORINGSSL = ("-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true",)
-PREFERRED = ("-Djava.security.properties={folder}/preferred.security",)
+PREFERRED = ("-Djava.security.properties={remedies}/preferred.security",)
 BOTH_ENDS = "TLS server and client"
 KEY_MANAGER = ("JDK key manager", "")
 JDK_CLIENT = ("JDK HttpClient", "")

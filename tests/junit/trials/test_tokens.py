@@ -12,7 +12,7 @@ from support.needs import needs
 pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tokens"
-PREFERRED = ("-Djava.security.properties={folder}/preferred.security",)
+PREFERRED = ("-Djava.security.properties={remedies}/preferred.security",)
 
 nimbus = partial(Trial, "Nimbus", "nimbus-jose-jwt")
 spring = partial(Trial, "Spring Security", "spring-security-oauth2-jose")

@@ -11,7 +11,7 @@ import pytest
 
 from bridge.jvm import find_jdk, jar_path
 from junit.runs import JUnit, jars_of
-from junit.trials.running import HERE
+from junit.trials.running import HERE, REMEDIES
 from support.cli.command import ALICE, clean_environment
 from support.docs.pages import block
 from support.needs import needs
@@ -153,7 +153,7 @@ def test_tests_without_the_file_learn_that_their_key_is_missing(team):
 
 
 def test_the_preferred_provider_mends_an_early_choice(team):
-    options = [f"-Djava.security.properties={FOLDER / 'preferred.security'}"]
+    options = [f"-Djava.security.properties={REMEDIES / 'unknown/preferred.security'}"]
     run = team.run("ClueCases$Preferred", options=options, file=FILE)
 
     assert run.traces == {"ClueCases$Preferred.seals": [""]}
