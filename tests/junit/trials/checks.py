@@ -49,6 +49,15 @@ def _assert_works(outcome: Outcome) -> None:
     assert "provider-by-key-ec" not in outcome.findings()
 
 
+def check_comparison(name: str, outcomes: Mapping[str, Outcome]) -> None:
+    """Assert that all tests of a class pass."""
+    of_class = [outcome for test, outcome in outcomes.items() if test.partition(".")[0] == name]
+
+    assert of_class != []
+    for outcome in of_class:
+        _assert_works(outcome)
+
+
 def check_messages(trials: Sequence[Trial], outcomes: Mapping[str, Outcome]) -> None:
     """Assert that the trials print each message that their sections quote, which is any code with a blank."""
     anchors = {trial.section for trial in trials}

@@ -15,6 +15,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.production.judge import Finding, judge
 from bridge.production.report_file import observations_from_json
 from junit.runs import JUnit, jars_of
+from junit.trials.known_keys import known_keys
 from support.examples.projects import libraries
 from support.paths import ROOT
 from support.short_lived import compile_java
@@ -88,6 +89,11 @@ def jars_in(folder: Path) -> list[Path]:
     return libraries(folder, os.environ)
 
 
+def comparisons_in(folder: Path) -> list[str]:
+    """Return the classes that compare a remedy with the library's usual way. All their tests must pass."""
+    return sorted(file.stem for file in folder.glob("*RemedyTest.java"))
+
+
 def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Path) -> dict[str, Outcome]:
     """Compile and run a folder's tests, and return their outcomes by ``Class.method``."""
     junit = [
@@ -105,6 +111,9 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
         classes_by_jvm[shared].append(_class_of(trial.usual))
         if trial.remedied:
             classes_by_jvm[_Jvm(trial.options, trial.is_alone)].append(_class_of(trial.remedied))
+
+    named = {name for names in classes_by_jvm.values() for name in names}
+    classes_by_jvm[shared] += [name for name in comparisons_in(folder) if name not in named]
 
     outcomes: dict[str, Outcome] = {}
     for jvm, names in classes_by_jvm.items():
@@ -130,6 +139,7 @@ def _run(junit: JUnit, folder: Path, classes: Iterable[str], options: Sequence[s
         options=options,
         spring=True,
         file=(folder / "hsmbridge.properties").read_text(),
+        beside=known_keys(),
         variables={"HSMBRIDGE_COMMAND": str(command)},
     )
     with (junit.project / "output.txt").open("a") as output:  # for whoever writes a trial

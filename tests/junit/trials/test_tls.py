@@ -2,8 +2,8 @@
 
 import pytest
 
-from junit.trials.checks import check_messages, check_trial
-from junit.trials.running import HERE, Result, Trial
+from junit.trials.checks import check_comparison, check_messages, check_trial
+from junit.trials.running import HERE, Result, Trial, comparisons_in
 from support.docs.messages import quoted
 from support.needs import needs
 
@@ -118,6 +118,11 @@ TRIALS = (
 @pytest.mark.parametrize("trial", TRIALS, ids=str)
 def test_the_use_ends_as_the_table_says(trial, outcomes):
     check_trial(trial, outcomes)
+
+
+@pytest.mark.parametrize("name", comparisons_in(FOLDER))
+def test_a_remedy_changes_only_where_the_key_is(name, outcomes):
+    check_comparison(name, outcomes)
 
 
 @pytest.mark.parametrize(

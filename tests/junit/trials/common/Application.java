@@ -38,6 +38,15 @@ final class Application {
     return keys;
   }
 
+  /** Returns the PKCS#12 file from which the HSM has imported a pair of known_keys.py. */
+  static KeyStore inSoftware(String label) throws GeneralSecurityException, IOException {
+    KeyStore keys = KeyStore.getInstance("PKCS12");
+    try (InputStream file = Application.class.getResourceAsStream("/" + label + ".p12")) {
+      keys.load(file, PASSWORD);
+    }
+    return keys;
+  }
+
   static PrivateKey privateKey(String label) throws GeneralSecurityException, IOException {
     return (PrivateKey) keyStore().getKey(label, null);
   }
