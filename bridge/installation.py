@@ -8,6 +8,7 @@ from pathlib import Path
 from sysconfig import get_path
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.manual import link
 from bridge.runtime import runtime_folder
 from bridge.system import IS_UNIX
 from bridge.system.shells import SHELL
@@ -58,7 +59,7 @@ def require_unix() -> None:
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
             "PKCS#11, OpenSSL and the client tree do not run on Windows: use hsmbridge's container "
-            "(docs/clients/container.md).",
+            f"(see {link('docs/clients/container.md')}).",
         )
 
 

@@ -232,9 +232,7 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
         method = context.methods[name]
         call = method.call
         if tuple(map(type, arguments)) not in method.signatures:
-            raise InvalidValue(
-                "The arguments have another number or other types than the method's; see docs/development/protocol.md."
-            )
+            raise InvalidValue("The arguments have another number or other types than the method's.")
 
         if isinstance(call, str):
             result = getattr(context.session, call)(*arguments)

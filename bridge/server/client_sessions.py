@@ -235,9 +235,7 @@ def _rewording(component: str | None, interface: Interface | None) -> Callable[[
         return interface.reword
 
     if component not in rule_list("tree.components"):
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}; see docs/development/protocol.md."
-        )
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}.")
     return partial(for_component, component)
 
 
@@ -269,13 +267,11 @@ def _parse_hello(arguments: tuple[object, ...]) -> dict[str, object]:
             return options
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
-        "hello takes an array with the protocol's number, and a map of options; see docs/development/protocol.md.",
+        "hello takes an array with the protocol's number, and a map of options.",
     )
 
 
 def _require_type(name: str, value: object, kind: type) -> Any:
     if type(value) is not kind:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"hello's option {name} has the wrong type; see docs/development/protocol.md."
-        )
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"hello's option {name} has the wrong type.")
     return value

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from support.docs.pages import PAGES, text_of
+from support.docs.pages import PAGES, anchors_of, text_of
 from support.paths import ROOT
 
 
@@ -17,10 +17,7 @@ def test_links_lead_somewhere(page):
         linked = (page.parent / path).resolve() if path else page
         assert linked.exists(), target
         if anchor:
-            titles = re.findall(r"^#+ (.*)$", linked.read_text(), re.MULTILINE)
-            anchors = {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
-            anchors |= set(re.findall(r'<a id="([^"]+)">', linked.read_text()))
-            assert anchor in anchors, target
+            assert anchor in anchors_of(linked), target
 
 
 def test_the_index_lists_every_page():

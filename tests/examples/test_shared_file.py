@@ -153,4 +153,4 @@ def test_a_gradle_suite_that_lacks_the_file_is_told_to_share_it(tmp_path_factory
     cases = {case.name: case for case in project.cases()}
     assert cases["KeysTest.findsTheKeys()"].outcome == "passed"
     assert "hsmbridge.properties is not on the class path" in cases["KeysIT.findsTheKeys()"].message
-    assert "docs/testing/builds.md#share-one-file" in cases["KeysIT.findsTheKeys()"].message
+    assert "move it to a module or to test fixtures" in cases["KeysIT.findsTheKeys()"].message

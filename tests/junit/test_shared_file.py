@@ -118,7 +118,7 @@ def test_a_suite_that_lacks_the_file_is_told_how_to_share_or_create_it(without_f
 
     quoted("is not on the class path of these tests").assert_in(message)
     assert IS_MISSING in message
-    assert "docs/testing/builds.md#share-one-file" in message
+    assert "move it to a module or to test fixtures" in message
     assert "src/test/resources" in message
 
 

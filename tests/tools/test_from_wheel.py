@@ -1,6 +1,7 @@
 """The README's three commands, each in a new terminal, from a wheel that is installed outside the checkout."""
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -9,6 +10,8 @@ import sysconfig
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from pathlib import Path
+from urllib.parse import urljoin
+from urllib.request import urlopen
 
 import pytest
 
@@ -30,11 +33,12 @@ ANSWERS = [
 EXECUTE = "import os, sys; os.chdir(sys.argv[1]); os.umask(0o022); os.execvp(sys.argv[2], sys.argv[2:])"
 
 
-@pytest.fixture
-def installed(tmp_path: Path) -> Path:
+@pytest.fixture(scope="module")
+def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A new environment with the wheel. It borrows the dependencies from this one, without its editable hsmbridge."""
+    tmp_path = tmp_path_factory.mktemp("wheel")
     source = tmp_path / "source"
-    for folder in ("bridge", "java"):
+    for folder in ("bridge", "docs", "examples/remedies", "java"):
         shutil.copytree(ROOT / folder, source / folder, ignore=shutil.ignore_patterns("__pycache__", "build"))
     for file in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
         shutil.copy(ROOT / file, source)
@@ -88,3 +92,26 @@ def test_three_commands_sign_a_jar_and_show_no_password(installed, tmp_path):
     assert len(passwords) == 3
     assert [password for password in passwords if any(password in each for each in seen)] == []
     assert login.stat().st_mode & 0o777 == 0o600
+
+
+def link_of(installed: Path, page: str, **variables: str) -> str:
+    program = f"from bridge.manual import link; print(link({page!r}), end='')"
+    return subprocess.check_output([installed / "bin/python", "-Ic", program], env=variables, text=True)
+
+
+def test_a_printed_link_opens_the_wheels_own_page_and_its_remedies(installed):
+    address = link_of(installed, "docs/java/remedies/tls.md#jetty")
+    with urlopen(address) as page:  # noqa: S310
+        (remedy,) = set(re.findall(r"\(([./]*examples/remedies/tls/HsmSslContextFactory.java)\)", page.read().decode()))
+
+    assert address.startswith(installed.as_uri())
+    with urlopen(urljoin(address, remedy)) as file:  # noqa: S310
+        assert file.read() == (ROOT / "examples/remedies/tls/HsmSslContextFactory.java").read_bytes()
+
+
+def test_a_container_says_how_to_unpack_the_page(installed, tmp_path):
+    page, command, _ = link_of(installed, "docs/first-steps.md", HSMBRIDGE_CONTAINER="1").split("`")
+    in_image = command.replace("docker run --rm --entrypoint tar hsmbridge", "tar")
+    subprocess.run(["sh", "-c", in_image], cwd=tmp_path, check=True)
+
+    assert (tmp_path / page.partition(",")[0]).read_bytes() == (ROOT / "docs/first-steps.md").read_bytes()

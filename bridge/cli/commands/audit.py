@@ -82,7 +82,7 @@ def verify(as_json: bool) -> None:
     """Check that no record was changed, removed, added or moved, in the log of every HSM.
 
     If one was, the exit code is 1, and the message names the first wrong record.
-    docs/reference/security.md lists the limits of this check.
+    It cannot tell if the records after the last change of a key, user or setting were removed.
 
     Example:
       hsmbridge audit verify

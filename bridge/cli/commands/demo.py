@@ -22,6 +22,7 @@ from bridge.cli.terminal.progress import exit_on_signals
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import native_encoding, program, readable_locale
+from bridge.manual import link
 from bridge.quoting import for_shell, printable
 from bridge.store.disk.layout import LOGIN
 from bridge.system.files import make_private_folder
@@ -121,7 +122,8 @@ def demo(keep: Path | None) -> None:
     click.echo(
         "\nThe demo has worked: the report names the line of Vault.java that loses data with AWS, and the remedy."
     )
-    click.echo("Next, try your own code: in a JUnit test (docs/testing/junit.md), or by hand (docs/first-steps.md).")
+    click.echo(f"Next, try your own code in a JUnit test: {link('docs/testing/junit.md')}")
+    click.echo(f"Or try it by hand: {link('docs/first-steps.md')}")
 
 
 @contextmanager

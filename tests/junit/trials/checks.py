@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from bridge.manual import link
 from junit.trials.running import Outcome, Result, Trial
 from support.docs.pages import PAGES, prose_of
 
@@ -11,6 +12,7 @@ PAGE = "docs/java/libraries.md"
 REMEDY_PAGES = [page for page in PAGES if page.startswith("docs/java/remedies/")]
 
 _NO_MESSAGES = ("configure-jce ", "keys.load(")
+_FOR_ANY_LIBRARY = "a-library-needs-the-keys-bytes"
 _ONLY_THE_FINDING = "java.lang.AssertionError: This may fail in production."
 
 
@@ -40,8 +42,8 @@ def _assert_shows_finding(trial: Trial, usual: Outcome) -> None:
     assert trial.finding in shown
     assert re.search(r"Place: .*Test\.java:\d+\)", shown), shown
     if trial.section:
-        anchor = trial.section if trial.link is None else trial.link
-        assert (f"{sections()[anchor].page}#{anchor}" if anchor else "page on libraries") in shown
+        anchor = trial.section if trial.link is None else trial.link or _FOR_ANY_LIBRARY
+        assert link(f"{sections()[anchor].page}#{anchor}") in shown
 
 
 def _assert_works(outcome: Outcome) -> None:

@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass
 from functools import cache
+from pathlib import Path
 from textwrap import dedent
 
 from support.paths import ROOT
@@ -59,6 +60,13 @@ def matches(shown: str, actual: str) -> bool:
     first, *middle, last = parts
     pattern = first + "".join(f"(?>.*?{part})" for part in middle) + f".*{last}"
     return re.fullmatch(pattern, actual) is not None
+
+
+def anchors_of(page: Path) -> set[str]:
+    """Return what a link to a page may have after its ``#``."""
+    text = page.read_text(encoding="utf-8")
+    headings = {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in re.findall(r"(?m)^#+ (.*)", text)}
+    return headings | set(re.findall(r'<a id="([^"]+)">', text))
 
 
 def parse(page: str, text: str) -> list[Block]:

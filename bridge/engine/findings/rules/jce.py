@@ -258,8 +258,9 @@ RULES = (
         brief="The program asked for the bytes or secret numbers of a key that stays in the HSM, and got null",
         use="asks for the bytes or secret numbers of a key that stays in the HSM",
         at_aws="they are null, as here",
-        remedy="Pass the `Key` object itself, instead of its bytes. For a library that takes only bytes, see the "
-        "manual's page on libraries",
+        remedy="Pass the `Key` object itself, instead of its bytes. If a library takes only bytes, give it your own "
+        "signer or cipher",
+        manual="docs/java/libraries.md#a-library-needs-the-keys-bytes",
         source=guide("java-lib-configs-getencoded"),
     ),
     FindingRule(

@@ -7,8 +7,10 @@ from bridge.engine.findings.rules.libraries import data, documents, tls, tokens,
 from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy
 from bridge.engine.findings.rules.rule import FindingRule
 from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
+from bridge.manual import link
 
-_DOMAIN_OF_ENTRY = re.compile(r" via (\w+\.\w+)")
+# Two parts of a package tell its makers, but Apache has many projects.
+_ENTRY = re.compile(r" via (?P<type>(?P<makers>(?:org\.apache|\w+)\.\w+)[\w.]*?)(?:\$[\w$]*)?\.[\w<>$]+(?:,|$)")
 
 LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
     (table.PAGE, row) for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
@@ -23,8 +25,13 @@ def has_line_of_team(place: str) -> bool:
 
 def remedy_at(rule: FindingRule, places: Sequence[str], details: Collection[str]) -> str:
     """Return the remedies that work at the places of a finding with these details, each once."""
-    remedies = (_library_remedy(rule, place, details) or rule.remedy_for(details, way_of(place)) for place in places)
+    remedies = (_library_remedy(rule, place, details) or _own_remedy(rule, place, details) for place in places)
     return ". ".join(dict.fromkeys(remedies)) or rule.remedy_for(details)
+
+
+def _own_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
+    remedy = rule.remedy_for(details, way_of(place))
+    return f"{remedy} (see {link(rule.manual)})" if rule.manual and remedy == rule.remedy else remedy
 
 
 def _library_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
@@ -36,13 +43,13 @@ def _library_remedy(rule: FindingRule, place: str, details: Collection[str]) -> 
     for page, row in LIBRARIES:
         fits = any(each in call for each in row.classes) if row.classes else way is Way.LIBRARY
         if fits and rule.name in row.findings and (not row.detail or row.detail in details):
-            return f"{_way_to(row, call)}{row.remedy} (see hsmbridge's {page}#{row.section})"
+            return f"{_way_to(row, call)}{row.remedy} (see {link(f'{page}#{row.section}')})"
     return ""
 
 
 def _way_to(row: LibraryRemedy, call: str) -> str:
     """Return a sentence if the team reaches the row's library only through another."""
-    entry = _DOMAIN_OF_ENTRY.search(call)
-    if entry is None or not row.classes or any(entry[1] in each for each in row.classes):
+    entry = _ENTRY.search(call)
+    if entry is None or not row.classes or any(entry["makers"] in each for each in row.classes):
         return ""
-    return f"You reach this library through {entry[1]}. "
+    return f"You reach this library through `{entry['type']}`. "

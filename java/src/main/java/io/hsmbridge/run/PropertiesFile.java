@@ -27,8 +27,8 @@ public final class PropertiesFile {
   /** The cause and the remedy for tests without the file. They cannot know whether it exists. */
   public static final String MISSING =
       "hsmbridge.properties is not on the class path of these tests. If another suite or module has"
-          + " that file, share it as in docs/testing/builds.md#share-one-file. Otherwise create it"
-          + " among their resources, as in src/test/resources; it may be empty.";
+          + " that file, move it to a module or to test fixtures that all tests depend on. Otherwise"
+          + " create it among their resources, as in src/test/resources; it may be empty.";
 
   private static final String NOTHING_BESIDE =
       " Files beside this one are found only in a folder or a plain jar.";

@@ -22,7 +22,7 @@ public final class TestLocator {
   private static final String NO_HSM =
       "This test has no HSM. "
           + PropertiesFile.MISSING
-          + " Or annotate the test with @CloudHsmTest; see docs/testing/junit.md.";
+          + " Or annotate the test with @CloudHsmTest.";
 
   private static final String USES_OWN_SERVERS =
       "\nThis test has no HSM, so the provider has used the program's configuration. "
