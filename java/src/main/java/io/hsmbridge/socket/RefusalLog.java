@@ -6,6 +6,7 @@ import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 
 /**
@@ -13,18 +14,25 @@ import java.util.logging.Level;
  */
 final class RefusalLog {
 
-  private RefusalLog() {}
+  private final AtomicBoolean hasRefusedExport = new AtomicBoolean();
 
-  static void log(Method method, HsmException refusal, boolean withRemedy) {
+  void log(Method method, HsmException refusal, boolean withRemedy) {
     // A signature that does not match is a result.
     if (refusal.code() == ReturnCodes.SIGNATURE_INVALID) {
       return;
     }
-    // A refused export makes getEncoded() return null, which Tomcat and the JDK take as an answer.
-    Level level = method == Method.EXPORT ? Level.WARNING : Level.SEVERE;
+    Level level = method == Method.EXPORT ? levelOfExport() : Level.SEVERE;
     String call = Calls.ofApi().orElse(method.toString());
     String message = refusal.getMessage();
     String text = withRemedy ? message : RefusalTexts.withoutStrictMode(message);
     Log.LOGGER.log(level, "%s: 0x%08x %s".formatted(call, refusal.code(), text));
+  }
+
+  /**
+   * A refused export makes {@code getEncoded()} return null. Some libraries take that as an answer,
+   * and ask again and again, so only the first one is a warning.
+   */
+  private Level levelOfExport() {
+    return hasRefusedExport.getAndSet(true) ? Level.FINE : Level.WARNING;
   }
 }

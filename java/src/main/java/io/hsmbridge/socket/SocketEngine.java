@@ -35,6 +35,7 @@ public final class SocketEngine extends Engine {
   private final long timeout;
   private final boolean retries;
   private final boolean logsRefusals;
+  private final RefusalLog refusalLog = new RefusalLog();
   private final SessionKeeper sessions;
   private final LinkPool pool;
   private volatile String closeReason;
@@ -138,7 +139,7 @@ public final class SocketEngine extends Engine {
         throw new HsmException(ReturnCodes.SESSION_CLOSED, closeReason);
       }
       if (logsRefusals) {
-        RefusalLog.log(method, e, !omitsRemedies.getAsBoolean());
+        refusalLog.log(method, e, !omitsRemedies.getAsBoolean());
       }
       throw e;
     }
