@@ -8,7 +8,8 @@ from dataclasses import dataclass
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.declarations import Reasons
 from bridge.production.judge import FailOn, Finding, judge
@@ -40,14 +41,20 @@ class Failure:
         lines = []
         if self.refusals:
             lines.append(f"If you expect this error, add: {declaration('expect', self.refusals)}")
-        lines.append(f"If it does no harm, accept it: {declaration('accept', self.names)}")
+        if self._acceptable():
+            lines.append(f"If it does no harm, accept it: {declaration('accept', self._acceptable())}")
         return lines
+
+    def _acceptable(self) -> list[str]:
+        """Return the names that a team may want to accept. A loss of data is never harmless."""
+        return [name for name in self.names if FINDINGS[name].effect is not Effect.LOSS]
 
     def as_answer(self) -> dict[str, str]:
         """Return the failure for a test in another language, with a line for each item of a list."""
         return {
             "text": self.text,
             "names": "\n".join(self.names),
+            "acceptable": "\n".join(self._acceptable()),
             "refusals": "\n".join(self.refusals),
             "places": "\n".join(map(printable, self.places)),
         }
@@ -87,10 +94,10 @@ class Trial:
             places=list(places),
         )
 
-    def clues(self) -> str:
-        """Describe what else may explain the test's failure; empty if there is nothing."""
+    def clues(self, failure: str) -> str:
+        """Describe what else may explain the test's own error; empty if there is nothing."""
         try:
-            return failure_clues(self._observations(), [finding["row"] for finding in self._reported])
+            return failure_clues(failure, self._observations(), [finding["row"] for finding in self._reported])
         except HsmError:  # the test must keep its own failure, and its teardown reports this one
             return ""
 

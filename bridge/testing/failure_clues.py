@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
@@ -10,6 +11,7 @@ from bridge.engine.findings.callers import Recent
 from bridge.engine.findings.observations import Observation, Outcome
 from bridge.engine.findings.rules.libraries import has_line_of_team
 from bridge.engine.findings.rules.table import MAY_EXPLAIN_FAILURES
+from bridge.manual import link
 from bridge.production.clues import KINDS, clues_of, telling_by_place
 from bridge.production.judge import judge
 from bridge.production.report_words import use_sentence
@@ -20,6 +22,12 @@ _MAX_OF_TEST = 6
 _MAX_EARLIER = 3
 _MAX_PLACES = 3
 _MAX_CLUES = 5  # at one place
+
+# A dot after the name makes it a frame or a method. HotSpot says "cast to class X", and `Class.cast` "cast Y to X".
+_KEY_CLASS = re.compile(
+    r"(?P<target>(?:cast to class|cast (?!com\.amazonaws\.)\S+ to) )?"
+    r"com\.amazonaws\.cloudhsm\.jce\.provider\.(?P<name>CloudHsm\w*Key)\b(?!\.\S)"
+)
 
 _ByPlace = Mapping[str, Counter[Observation]]
 
@@ -32,13 +40,14 @@ class _Paragraph(NamedTuple):
     remedies: tuple[str, ...]
 
 
-def failure_clues(observations: Mapping[Observation, int], explained: Collection[str] = ()) -> str:
+def failure_clues(failure: str, observations: Mapping[Observation, int], explained: Collection[str] = ()) -> str:
     """Describe the observations of one test; empty if none may explain a failure.
 
     Args:
+        failure: the test's own error, as text.
         explained: the findings that the failure has already.
     """
-    return _text(telling_by_place(observations), {}, explained)
+    return _text(failure, telling_by_place(observations), {}, explained)
 
 
 class ClueLog:
@@ -60,7 +69,7 @@ class ClueLog:
         """Add what no check has taken from an HSM that is gone, as one is that a test has closed on its way out."""
         self._of_removed = telling_by_place(observations)
 
-    def text(self, test: str, waiting: Mapping[Observation, int], explained: Collection[str]) -> str:
+    def text(self, test: str, failure: str, waiting: Mapping[Observation, int], explained: Collection[str]) -> str:
         """Describe what a failed test and the start-up code have done; no check has taken the ``waiting`` ones yet."""
         self._begin(test)
         own = {place: each for place, each in self._of_removed.items() if _is_called_by(test, place)}
@@ -72,7 +81,7 @@ class ClueLog:
                 earlier[place] = before + observations
             else:
                 own[place] = observations
-        return _text(own, dict(reversed(earlier.items())), explained)
+        return _text(failure, own, dict(reversed(earlier.items())), explained)
 
     def _begin(self, test: str) -> None:
         """End the last test. What its own code has done is no concern of other tests; the same holds for classes."""
@@ -102,12 +111,31 @@ def _is_called_by(test: str, place: str) -> bool:
     return bool(file) and f"({file}." in place and "<clinit>(" not in place
 
 
-def _text(own: _ByPlace, earlier: _ByPlace, explained: Collection[str]) -> str:
+def _text(failure: str, own: _ByPlace, earlier: _ByPlace, explained: Collection[str]) -> str:
     lines = [
+        *_about_key_class(failure),
         *_section("In this test:", own, _MAX_OF_TEST, explained),
         *_section("Before this test:", earlier, _MAX_EARLIER, explained),
     ]
     return "\n".join(map(printable, [_HEADING, *lines])) if lines else ""
+
+
+def _about_key_class(failure: str) -> Iterator[str]:
+    """Explain a failure that names the class of a key, as a cast does. The HSM itself sees nothing of that."""
+    named = _KEY_CLASS.search(failure)
+    if named is None:
+        return
+
+    yield from ("", "In the failure:")
+    if named["target"]:
+        yield f"- A key that is not in the HSM was cast to `{named['name']}`."
+        yield "  Remedy: Get the key from CloudHSM's keystore. A certificate's public key is in software."
+    else:
+        yield f"- `{named['name']}` is a key in the HSM. It is of no library's own class, and has no secret numbers."
+        yield (
+            "  Remedy: If the code expects another kind of key, check the label. If a library casts the key to its own "
+            f"class, give it your own signer or cipher (see {link('docs/java/libraries.md#a-library-casts-the-key')})."
+        )
 
 
 def _section(title: str, by_place: _ByPlace, most: int, explained: Collection[str]) -> Iterator[str]:

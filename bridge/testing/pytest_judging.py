@@ -157,7 +157,13 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
 def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
     from bridge.testing.pytest_neighbours import advice_on_plugins
-    from bridge.testing.pytest_remedies import advice_after, advice_on_kept_library, advice_on_library, for_pytest
+    from bridge.testing.pytest_remedies import (
+        advice_after,
+        advice_on_kept_library,
+        advice_on_library,
+        for_pytest,
+        messages_of,
+    )
 
     lines = findings.splitlines()
     if call.excinfo is not None:
@@ -168,7 +174,8 @@ def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:
         lines += advice_on_library(item.stash[PROPERTIES], report.longreprtext)
-    text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(item.stash[_TRIAL].clues())]))
+    clues = item.stash[_TRIAL].clues(messages_of(call.excinfo.value) if call.excinfo else "")
+    text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(clues)]))
     if not text:
         return
 

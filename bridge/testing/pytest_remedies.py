@@ -45,6 +45,11 @@ def for_pytest(text: str) -> str:
 SPELLING = IN_TESTS._replace(rate="--cloudhsm-rate", expect='add `--cloudhsm-expect="{}=REASON"`', reword=for_pytest)
 
 
+def messages_of(error: BaseException) -> str:
+    """Return an error and its causes, without their frames."""
+    return "".join(traceback.format_exception(error, limit=0))
+
+
 def advice_on_switches(text: str) -> list[str]:
     """Say how tests get the switches of AWS's client that a message names."""
     components = ["pkcs11", "jce"] if "pkcs11" in text else ["jce", "pkcs11"]
@@ -73,7 +78,7 @@ def advice_on_library(properties: Properties, failure: str) -> list[str]:
 
 def advice_on_kept_library(error: BaseException) -> list[str]:
     """Say what a PKCS#11 library loses when the HSM changes, if a test misses a key or its login."""
-    if not _MISSING_IN_PKCS11.search("".join(traceback.format_exception(error, limit=0))):
+    if not _MISSING_IN_PKCS11.search(messages_of(error)):
         return []
     return [
         "A key that a module, a wider fixture or an earlier test has created is not in this test's HSM: declare it "
@@ -84,7 +89,7 @@ def advice_on_kept_library(error: BaseException) -> list[str]:
 
 def advice_after(error: BaseException) -> list[str]:
     """Return the options or fixtures that help a test after its error."""
-    text = "".join(traceback.format_exception(error, limit=0))
+    text = messages_of(error)
 
     if _MISSING_CLASS.search(text):
         return [

@@ -111,7 +111,8 @@ class _Server:
             return self._check(words(rest))
         if name == "clues":
             waiting = sum((hsm.control.waiting() for hsm in self._hsms.values()), Counter[Observation]())
-            return {"text": self._clues.text(" ".join(words(rest)), waiting, self._explained)}
+            test, *failure = words(rest) or [""]
+            return {"text": self._clues.text(test, " ".join(failure), waiting, self._explained)}
         if name == "properties":
             return _for_java(read_properties(" ".join(words(rest))))
         if not name or name.lstrip("'\"").startswith("-"):

@@ -170,7 +170,7 @@ def test_an_inferred_failure_is_named_right_under_the_verdict():
         ("shaded.com.nimbusds.jose.crypto.ECDSASigner.sign(E.java:1), called from sign(App.java:2)", "Give Nimbus"),
         ("org.acme.Jwt.sign(Jwt.java:1), with a key from io.jsonwebtoken.A.b(A.java:2)", "Give the library"),
         ("org.acme.Jwt.sign(Jwt.java:1), in a library", "Give the library"),
-        ("org.jose4j.jws.A.b(A.java:1) via io.smallrye.jwt.B.c, called from d(D.java:2)", "io.smallrye. Give jose4j"),
+        ("org.jose4j.jws.A.b(A.java:1) via io.smallrye.jwt.B.c, called from d(D.java:2)", "jwt.B`. Give jose4j"),
     ],
 )
 def test_the_remedy_is_for_whoever_makes_the_call(place, remedy):
@@ -190,10 +190,10 @@ def test_a_key_of_the_set_up_that_an_earlier_test_has_used_is_no_clue():
     lookup = Observation(CLUE, ClueKind.UNUSED_KEY, "shop.ATest.setUp(ATest.java:3)")
     log = ClueLog()
     log.add("shop.ATest", {lookup: 1})
-    assert "never used" in log.text("shop.ATest.first", {}, ())
+    assert "never used" in log.text("shop.ATest.first", "", {}, ())
 
     log.add("shop.ATest.first", {lookup._replace(outcome=Outcome.USED): 1})
-    assert log.text("shop.ATest.second", {}, ()) == ""
+    assert log.text("shop.ATest.second", "", {}, ()) == ""
 
 
 @pytest.mark.parametrize(
@@ -209,5 +209,26 @@ def test_another_class_gets_only_the_clues_of_the_applications_own_start(place, 
     log = ClueLog()
     log.add("shop.ATest", {Observation(CLUE, ClueKind.NO_KEY, place): 1})
 
-    assert "not found" in log.text("shop.ATest$Nested.first", {}, ())
-    assert ("not found" in log.text("shop.BTest.first", {}, ())) == is_kept
+    assert "not found" in log.text("shop.ATest$Nested.first", "", {}, ())
+    assert ("not found" in log.text("shop.BTest.first", "", {}, ())) == is_kept
+
+
+OURS = "com.amazonaws.cloudhsm.jce.provider.CloudHsmEcPrivateKey"
+
+
+@pytest.mark.parametrize(
+    ("failure", "clue"),
+    [
+        (f"class {OURS} cannot be cast to class org.acme.SoftKey ({OURS} is in", "`CloudHsmEcPrivateKey` is a key in"),
+        (f"Cannot cast {OURS} to org.acme.SoftKey", "`CloudHsmEcPrivateKey` is a key in"),
+        (f"Unsupported type of key: {OURS}.", "`CloudHsmEcPrivateKey` is a key in"),
+        (f"class sun.security.ec.ECPrivateKeyImpl cannot be cast to class {OURS} (sun", "not in the HSM was cast"),
+        (f"Cannot cast sun.security.ec.ECPrivateKeyImpl to {OURS}", "not in the HSM was cast"),
+    ],
+)
+def test_a_failure_that_names_the_class_of_a_key_is_a_clue(failure, clue):
+    assert clue in ClueLog().text("shop.ATest.first", failure, {}, ())
+
+
+def test_a_method_of_a_key_is_no_such_clue():
+    assert ClueLog().text("shop.ATest.first", f'the return value of "{OURS}.getS()" is null', {}, ()) == ""

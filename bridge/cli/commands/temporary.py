@@ -91,7 +91,8 @@ def temporary(aws: bool, **values: Any) -> None:
                       work on an HSM that is not named gives "strayed"
       check may-fail|fails|never TEST
                       check only the USES
-      clues TEST      the "text" of what may explain a test's failure
+      clues TEST [MESSAGE]
+                      the "text" of what may explain a test's failure
       properties FILE check a file, and tell what a test can override
       used USES       add the "uses" from an answer of --aws
       report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT

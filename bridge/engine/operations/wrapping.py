@@ -7,9 +7,10 @@ from contextlib import contextmanager
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.fallbacks import Work, fingerprint
-from bridge.engine.findings.rules.refusals import CLEAR_EXTRACTION_OFF, restated
+from bridge.engine.findings.rules.refusals import CLEAR_EXTRACTION_OFF, UNWRAPPED_LENGTH, restated
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
 from bridge.engine.keys.import_checks import import_value, parse_unwrapped
+from bridge.engine.keys.material import Key
 from bridge.engine.keys.secret import derived_length
 from bridge.engine.mechanisms import MechanismType
 from bridge.engine.mechanisms.parameters import Ecdh, Iv, Parameter
@@ -45,6 +46,16 @@ def _translate_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
         yield
     except HsmError as error:
         raise restated(error, code=codes.get(error.code)) from None
+
+
+def _unwrapped_key(attributes: Attributes, value: bytes) -> Key:
+    """Parse an unwrapped value. A provider in software takes a secret of any length, so that refusal is a finding."""
+    try:
+        return parse_unwrapped(attributes, value)
+    except HsmError as error:
+        if error.code is ReturnCode.KEY_SIZE_RANGE and attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY:
+            raise HsmError(error.code, error.message, finding="unsupported-key", detail=UNWRAPPED_LENGTH) from None
+        raise
 
 
 def wrapping_work(wrapping: int, handle: int) -> Work:
@@ -154,7 +165,7 @@ class Wrapping(Part):
                     self._context.explain_ciphertext(obj, parameter, wrapped)
                     raise
 
-                key = parse_unwrapped(attributes, value)
+                key = _unwrapped_key(attributes, value)
                 new = new_key(self._context, user, key, attributes, UNWRAPPED, key_type_of(attributes), new_handle)
                 new = with_access(self._context, new, shared_with, quorum)
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import find_jdk, jar_path
+from bridge.manual import link
 from junit.runs import JUnit, jars_of
 from junit.trials.running import HERE, REMEDIES
 from support.cli.command import ALICE, clean_environment
@@ -24,7 +25,7 @@ pytestmark = [pytest.mark.programs, needs("mvn")]
 FOLDER = HERE / "unknown"
 FILE = (FOLDER / "hsmbridge.properties").read_text()
 HEADING = "What the HSM saw. It may or may not be the cause of this failure."
-NESTED = ("Unrelated", "QuietStart", "FailedSetUp", "FailedContext", "ChainAddedLater")
+NESTED = ("Insistent", "Unrelated", "QuietStart", "FailedSetUp", "FailedContext", "ChainAddedLater")
 
 CODEC = r"org\.acme\.codec\.Codec\.encode\(Codec\.java:\d+\)"
 OWN = r"\(ClueCases\.java:\d+\)"
@@ -84,6 +85,34 @@ def test_an_early_choice_of_the_provider_is_a_finding_with_the_teams_line(run):
 
     assert "jdk.security.provider.preferred" in finding
     assert re.search(rf"Place: .*Vault\.seal.*, called from .*{OWN}", finding), trace
+
+
+def test_a_cast_of_the_key_has_a_clue_also_as_the_cause_of_another_error(run):
+    (trace,) = run.traces["ClueCases.castsTheKey"]
+    clue = clues_in(trace, "In the failure:")
+
+    assert trace.startswith("java.lang.IllegalStateException")
+    assert "`CloudHsmEcPrivateKey` is a key in the HSM." in clue
+    assert f"your own signer or cipher (see {link('docs/java/libraries.md#a-library-casts-the-key')})" in clue
+
+
+def test_a_lost_data_key_has_a_remedy_for_the_iv_and_cannot_be_harmless(run):
+    (trace,) = run.traces["ClueCases.storesItsOwnIv"]
+
+    assert re.search(r"Remedy: .* an RSA pair .* `getIV\(\)`", trace), trace
+    assert "accept" not in trace.lower()
+
+
+def test_an_unwrap_that_is_refused_for_its_length_has_a_remedy(run):
+    (trace,) = run.traces["ClueCases.unwrapsALongKey"]
+
+    assert "would have 512 bits" in trace
+    assert "Remedy: Make the library decrypt the data key instead of unwrapping it" in trace
+
+
+def test_the_log_warns_once_that_a_key_has_no_bytes(run):
+    assert run.traces["ClueCases$Insistent.readsBytesAgainAndAgain"] != [""]
+    assert len(re.findall(r"(?m)^WARNING: .*EXTRACTABLE", run.errors)) == 1
 
 
 def test_the_failure_stays_the_librarys_own(run):
@@ -204,6 +233,12 @@ def test_in_a_program(cloudhsm):
     assert False
 
 
+def test_a_cast(cloudhsm_provider):
+    keys = jpype.JClass("java.security.KeyStore").getInstance("CloudHSM")
+    keys.load(None, None)
+    jpype.JClass("org.acme.vault.Vault").secretOf(keys.getKey("payroll-spare", None))
+
+
 def test_in_pkcs11(cloudhsm):
     token = pkcs11.lib(str(cloudhsm.pkcs11_library)).get_token()
     with token.open(user_pin="app:test-password") as session:
@@ -222,10 +257,11 @@ def test_a_failure_under_pytest_has_them_too(team, tmp_path):
     options = ["--cloudhsm-properties=file", f"--cloudhsm-classpath={team.jars[0]}", "--cloudhsm-fail-on=never"]
     command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *options]
     ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    _, in_process, in_program, in_pkcs11 = ran.stdout.split(HEADING)
+    _, in_process, in_program, of_cast, in_pkcs11 = ran.stdout.split(HEADING)
 
     assert "its attribute ENCRYPT is false" in in_process
     assert "Place: org.acme.vault.Vault.sealQuietly(" in in_process
     assert re.search(rf"Place: .*Vault\.tryToPublish.*, called from main{OWN}", in_program)
+    assert "`CloudHsmEcPrivateKey` is a key in the HSM." in of_cast
     assert "looked up, and not found" in in_pkcs11
     assert "was asked for its bytes" in in_pkcs11

@@ -14,6 +14,9 @@ CALLERS_IV = "the caller's IV for AES-GCM"
 CLEAR_EXTRACTION_OFF = "the setting for clear key extraction is off"
 """The detail of ``key-not-extractable`` if the key's attributes would let it leave."""
 
+UNWRAPPED_LENGTH = "the length of an unwrapped key"
+"""The detail of ``unsupported-key`` for a value that providers in software unwrap, whatever its length."""
+
 _IN_THE_REPORT = "PKCS#11 returns only a code, so read the HSM's message in the report"
 
 PAGES_OF_ATTRIBUTES = {
@@ -53,6 +56,10 @@ RULES = (
         use="asks for a type, size or curve of key that CloudHSM lacks, or does not allow for that use",
         remedy="Use one that AWS lists for your client",
         page="java-lib-keys_5",
+        remedies={
+            UNWRAPPED_LENGTH: "If the program needs the value itself, decrypt it instead of unwrapping it. If the HSM "
+            "should keep it, unwrap it as a generic secret"
+        },
         by_way={
             Way.JDK_TOOL: "Use `-keyalg RSA -keysize 2048`, 3072 or 4096, or `-keyalg AES -keysize 256`. Keep other "
             "keys, and passwords, in a file with `-storetype PKCS12`",

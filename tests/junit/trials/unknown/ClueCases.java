@@ -18,6 +18,7 @@ import java.security.Provider;
 import java.security.Security;
 import java.util.List;
 import java.util.Map;
+import javax.crypto.Cipher;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509KeyManager;
 import org.acme.vault.Vault;
@@ -77,6 +78,23 @@ class ClueCases {
   @Test
   void choosesTheProviderEarly() throws Exception {
     Vault.seal(key("payroll-data"));
+  }
+
+  @Test
+  void castsTheKey() {
+    Vault.secretOf(key("payroll-spare"));
+  }
+
+  @Test
+  void storesItsOwnIv() throws Exception {
+    Vault.protect(key("payroll-data"));
+  }
+
+  @Test
+  void unwrapsALongKey() throws Exception {
+    Cipher sender = Cipher.getInstance("RSA/ECB/OAEPPadding", "CloudHSM");
+    sender.init(Cipher.ENCRYPT_MODE, key("payroll-signer:Public"));
+    Vault.recover(key("payroll-signer"), sender.doFinal(new byte[64]));
   }
 
   @Test
@@ -164,6 +182,13 @@ class ClueCases {
       keys.setKeyEntry("payroll-signer", key("payroll-signer"), null, chain);
       KeyManagerFactory.getInstance("SunX509").init(keys, null);
       fail("another reason");
+    }
+  }
+
+  static class Insistent {
+    @Test
+    void readsBytesAgainAndAgain() {
+      Vault.insist(key("payroll-data"));
     }
   }
 

@@ -8,6 +8,7 @@ from bridge.engine.findings.rules.libraries.remedy import (
     SEARCHES,
     LibraryRemedy,
 )
+from bridge.engine.findings.rules.refusals import UNWRAPPED_LENGTH
 
 PAGE = "docs/java/libraries.md"
 
@@ -24,9 +25,9 @@ _KEEP_THE_KEYSTORE = (
     "The library copies or changes the keystore. Give it a `KeyManagerFactory` or an `SSLContext` that you have made "
     "from CloudHSM's keystore, or the key itself"
 )
-_DATA_KEY = (
-    "Keep the library's work on data out of the HSM: give it a data key in software, and let the HSM only encrypt and "
-    "decrypt that key"
+_DECRYPT_THE_KEY = (
+    "Make the library decrypt the data key instead of unwrapping it: look for such an option, or give it your own "
+    "cipher in `DECRYPT_MODE`"
 )
 
 REMEDIES = (
@@ -49,8 +50,30 @@ REMEDIES = (
         "or give it your own signer or cipher",
         "a-library-needs-the-keys-bytes",
     ),
-    LibraryRemedy(ANY_LIBRARY, (*LEAKED_KEYS, "gcm-iv-not-read"), _DATA_KEY, "a-library-needs-the-keys-bytes"),
-    LibraryRemedy(ANY_LIBRARY, ("too-much-data",), _DATA_KEY, "a-library-needs-the-keys-bytes", "AES-GCM"),
+    LibraryRemedy(
+        ANY_LIBRARY, ("unsupported-key",), _DECRYPT_THE_KEY, "a-library-unwraps-a-data-key", UNWRAPPED_LENGTH
+    ),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        LEAKED_KEYS,
+        f"{_DECRYPT_THE_KEY}. If it generates its data keys in the HSM, give it a provider in software for them",
+        "a-library-unwraps-a-data-key",
+    ),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        ("gcm-iv-not-read",),
+        "The library stores an IV of its own, which the HSM has not used. Give it an RSA pair with OAEP in place of "
+        "the AES key, or your own keyring or cipher, which stores what `getIV()` returns after `doFinal`",
+        "a-library-stores-its-own-iv",
+    ),
+    LibraryRemedy(
+        ANY_LIBRARY,
+        ("too-much-data",),
+        "Keep the library's work on data out of the HSM: give it a data key in software, and let the HSM only encrypt "
+        "and decrypt that key",
+        "a-library-needs-the-keys-bytes",
+        "AES-GCM",
+    ),
     LibraryRemedy(
         ANY_LIBRARY,
         SEARCHES,

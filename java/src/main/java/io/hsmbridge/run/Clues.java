@@ -3,9 +3,12 @@ package io.hsmbridge.run;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Shows a failed test what the HSM saw: a library may have dropped our exception, or got null. */
 public final class Clues {
+
+  private static final int MAX_MESSAGE = 1000;
 
   /** Stands below a failure as a suppressed exception, without a class name or a stack trace. */
   private static final class Note extends Exception {
@@ -49,10 +52,21 @@ public final class Clues {
     }
 
     try {
-      return Optional.of(HsmCommand.cluesOf(test)).filter(text -> !text.isEmpty());
+      return Optional.of(HsmCommand.cluesOf(test, messagesOf(failure)))
+          .filter(text -> !text.isEmpty());
     } catch (IOException e) {
       // The command is gone, and the test must keep its own failure.
       return Optional.empty();
     }
+  }
+
+  /** Returns those messages of a failure and its causes that name a class of the provider. */
+  private static String messagesOf(Throwable failure) {
+    return ShortCause.chainOf(failure).stream()
+        .map(Throwable::getMessage)
+        .filter(message -> message != null && message.contains("com.amazonaws.cloudhsm."))
+        .map(message -> message.substring(0, Math.min(message.length(), MAX_MESSAGE)))
+        .collect(Collectors.joining(" "))
+        .replaceAll("[^!-~]", " "); // a request is one line
   }
 }

@@ -14,10 +14,16 @@ import java.util.regex.Pattern;
  *
  * @param text its findings, with their remedies
  * @param names theirs in docs/reference/findings.md
+ * @param acceptable those of the names that lose no data, and so may be harmless
  * @param refusals those of the names whose refusal the program has met
  * @param places where the program has caused them
  */
-public record Failure(String text, List<String> names, List<String> refusals, List<String> places) {
+public record Failure(
+    String text,
+    List<String> names,
+    List<String> acceptable,
+    List<String> refusals,
+    List<String> places) {
 
   /** Where a test declares something. */
   public enum Form {
@@ -75,7 +81,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
 
   /** Returns a failure that is no finding. */
   static Failure of(String text) {
-    return new Failure(text, List.of(), List.of(), List.of());
+    return new Failure(text, List.of(), List.of(), List.of(), List.of());
   }
 
   /** Returns the failure in the answer to a check. */
@@ -95,6 +101,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
         new Failure(
             String.join("\n\n", texts),
             answer.getOrDefault("names", "").lines().toList(),
+            answer.getOrDefault("acceptable", "").lines().toList(),
             answer.getOrDefault("refusals", "").lines().toList(),
             answer.getOrDefault("places", "").lines().toList()));
   }
@@ -108,8 +115,8 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   public AssertionError asError(List<Form> forms, Throwable thrown) {
     List<String> paragraphs = new ArrayList<>(List.of(text));
     paragraphs.addAll(adviceOnSwitches(forms.get(forms.size() - 1)));
-    if (!names.isEmpty()) {
-      declarationFor(names.get(0), forms, thrown).ifPresent(paragraphs::add);
+    if (!acceptable.isEmpty()) {
+      declarationFor(acceptable.get(0), forms, thrown).ifPresent(paragraphs::add);
     }
     return FailedTests.newError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
   }

@@ -134,8 +134,9 @@ public final class HsmCommand {
   }
 
   /** Returns what the HSMs saw that may explain a test's failure; empty if there is nothing. */
-  static String cluesOf(String test) throws IOException {
-    return send(LIVING.getAsInt(), "clues ''" + Channel.quote(test)).get("text");
+  static String cluesOf(String test, String failure) throws IOException {
+    String request = "clues ''" + Channel.quote(test) + " ''" + Channel.quote(failure);
+    return send(LIVING.getAsInt(), request).get("text");
   }
 
   /** Returns why the latest process has died, if it has. */

@@ -1,13 +1,16 @@
 package org.acme.vault;
 
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.security.spec.RSAPrivateKeySpec;
 import java.util.concurrent.FutureTask;
 import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import org.acme.codec.Codec;
 
@@ -51,6 +54,42 @@ public final class Vault {
     } catch (GeneralSecurityException | RuntimeException e) {
       throw new IllegalStateException("The vault is closed");
     }
+  }
+
+  /** A key in software, as the library's own class has it. */
+  public interface Numbers {
+    BigInteger secret();
+  }
+
+  public static BigInteger secretOf(Key key) {
+    try {
+      return ((Numbers) key).secret();
+    } catch (ClassCastException e) {
+      throw new IllegalStateException("The wallet is damaged", e);
+    }
+  }
+
+  /** Asks for the bytes at each step, and fails in the end. */
+  public static void insist(Key key) {
+    for (int i = 0; i < 12; i++) {
+      tryToPublish(key);
+    }
+    publish(key);
+  }
+
+  /** Returns the IV that it has chosen, and the encrypted data key. */
+  public static byte[][] protect(Key master) throws GeneralSecurityException {
+    byte[] iv = SecureRandom.getSeed(12);
+    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
+    cipher.init(Cipher.ENCRYPT_MODE, master, new GCMParameterSpec(128, iv));
+    return new byte[][] {iv, cipher.doFinal(new byte[32])};
+  }
+
+  /** Calls any data key AES, also that of AES-CBC with HMAC-SHA512, which has 64 bytes. */
+  public static Key recover(Key key, byte[] encrypted) throws GeneralSecurityException {
+    Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding");
+    cipher.init(Cipher.UNWRAP_MODE, key);
+    return cipher.unwrap(encrypted, "AES", Cipher.SECRET_KEY);
   }
 
   public static Object entryInBackground(KeyStore keys, String alias) {
