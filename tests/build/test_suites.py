@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from support.paths import ROOT, TESTS
-from support.suites import FOR_RELEASE
+from support.suites import FOR_RELEASE, ONCE_IN_THE_GATE
 
 pytestmark = pytest.mark.programs
 
@@ -125,7 +125,15 @@ def test_the_gate_leaves_out_listed_files_and_what_the_new_debian_has_run(tmp_pa
 
 
 def test_each_path_that_waits_for_a_release_exists():
-    assert [path for path in FOR_RELEASE if not (ROOT / path).exists()] == []
+    assert [path for path in FOR_RELEASE + ONCE_IN_THE_GATE if not (ROOT / path).exists()] == []
+
+
+@pytest.mark.parametrize(("options", "waits"), [((), False), (("--other-jdk",), True)])
+def test_the_slowest_tests_for_both_jdks_wait_only_on_the_other_one(options, waits):
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", "for_release", *options]
+    ran = subprocess.run([*command, "tests/junit/test_drills.py"], cwd=ROOT, capture_output=True, text=True)
+
+    assert ("test_drills.py::" in ran.stdout) == waits
 
 
 @pytest.mark.parametrize("kept", IN_EACH_GATE)

@@ -71,6 +71,20 @@ FOR_RELEASE = (
 Fill it from ``--file-times``. tests/build/test_suites.py says which folders must never be here.
 """
 
+ONCE_IN_THE_GATE = (
+    "tests/junit/test_applications.py",
+    "tests/junit/test_drills.py",
+    "tests/junit/test_runners.py",
+    "tests/junit/trials/",
+    "tests/testing/test_java.py",
+    "tests/testing/test_plugin_jvm.py",
+    "tests/tools/test_kept_login.py",
+    "tests/tools/test_other_type.py",
+    "tests/tools/test_piped_input.py",
+    "tests/tools/test_release_year.py",
+)
+"""The slowest of those that run on both JDKs. The gate has them on the default JDK, and the other one waits."""
+
 _SLOWEST_FIRST = ("soak", "builds", "programs", "smoke", "quick")
 
 
@@ -92,7 +106,8 @@ def suite_of(item: pytest.Item) -> str:
 
 def _waits_for_release(item: pytest.Item, suite: str) -> bool:
     is_slow = suite in ("programs", "builds")
-    return is_slow and item.nodeid.startswith(FOR_RELEASE) and not item.get_closest_marker("smoke")
+    listed = FOR_RELEASE + ONCE_IN_THE_GATE if item.config.getoption("--other-jdk", False) else FOR_RELEASE
+    return is_slow and item.nodeid.startswith(listed) and not item.get_closest_marker("smoke")
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
