@@ -96,14 +96,8 @@ def comparisons_in(folder: Path) -> list[str]:
 
 def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Path) -> dict[str, Outcome]:
     """Compile and run a folder's tests, and return their outcomes by ``Class.method``."""
-    junit = [
-        jar for jar in jars_of("newest") if jar.name.startswith(("junit-", "opentest4j", "apiguardian", "jspecify"))
-    ]
-    jars = [extension, *junit, *jars_in(folder)]
     remedies = REMEDIES / folder.name
-    sources = [*folder.glob("*.java"), *remedies.glob("*.java"), *HERE.glob("common/*.java")]
-    # The libraries have annotations of others, which nobody needs at run time.
-    classes = compile_java(sources, work / "classes", "--release", "17", "-Xlint:all,-classfile,-path", libraries=jars)
+    junit = _compiled([*folder.glob("*.java"), *remedies.glob("*.java")], jars_in(folder), extension, work)
 
     shared = _Jvm((), is_alone=False)
     classes_by_jvm = defaultdict[_Jvm, list[str]](list)
@@ -118,8 +112,30 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
     outcomes: dict[str, Outcome] = {}
     for jvm, names in classes_by_jvm.items():
         options = [option.format(remedies=remedies) for option in jvm.options]
-        outcomes |= _run(JUnit("newest", classes, jars, work), folder, dict.fromkeys(names), options)
+        outcomes |= _run(junit, folder, dict.fromkeys(names), options)
     return outcomes
+
+
+def run_with_other_versions(versions: Path, classes: Sequence[str], extension: Path, work: Path) -> dict[str, Outcome]:
+    """Run a comparison with the libraries of a subfolder's ``pom.xml``.
+
+    Only ``classes`` are compiled: the comparison first, then the helpers and remedies that it needs.
+    """
+    folder = versions.parent
+    files = [*folder.glob("*.java"), *(REMEDIES / folder.name).glob("*.java")]
+    junit = _compiled([file for file in files if file.stem in classes], jars_in(versions), extension, work)
+    return _run(junit, folder, classes[:1], ())
+
+
+def _compiled(files: Sequence[Path], of_libraries: Sequence[Path], extension: Path, work: Path) -> JUnit:
+    junit = [
+        jar for jar in jars_of("newest") if jar.name.startswith(("junit-", "opentest4j", "apiguardian", "jspecify"))
+    ]
+    jars = [extension, *junit, *of_libraries]
+    sources = [*files, *HERE.glob("common/*.java")]
+    # The libraries have annotations of others, which nobody needs at run time.
+    classes = compile_java(sources, work / "classes", "--release", "17", "-Xlint:all,-classfile,-path", libraries=jars)
+    return JUnit("newest", classes, jars, work)
 
 
 def _class_of(test: str) -> str:
