@@ -5,14 +5,13 @@ from functools import partial
 import pytest
 
 from junit.trials.checks import check_comparison, check_messages, check_trial
-from junit.trials.running import HERE, Result, Trial, comparisons_in
+from junit.trials.running import HERE, Result, Trial, comparisons_in, run_with_other_versions
 from support.docs.messages import quoted
 from support.needs import needs
 
 pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tokens"
-PREFERRED = ("-Djava.security.properties={remedies}/preferred.security",)
 
 nimbus = partial(Trial, "Nimbus", "nimbus-jose-jwt")
 spring = partial(Trial, "Spring Security", "spring-security-oauth2-jose")
@@ -28,7 +27,7 @@ TRIALS = (
         "NimbusTest.signsPs256",
         Result.FAILS,
         "key-in-other-provider",
-        "NimbusTest.signsPs256WithProvider",
+        "NimbusRemedyTest.signsAlike",
         "nimbus-with-ps256-or-es256",
     ),
     nimbus(
@@ -36,7 +35,7 @@ TRIALS = (
         "NimbusTest.signsEs256",
         Result.MAY_FAIL,
         "provider-by-key-ec",
-        "NimbusTest.signsEs256WithProvider",
+        "NimbusRemedyTest.signsAlike",
         "nimbus-with-ps256-or-es256",
     ),
     nimbus(
@@ -44,7 +43,7 @@ TRIALS = (
         "NimbusTest.loadsJwkSet",
         Result.FAILS,
         "null-encoding",
-        "NimbusTest.publishesCertificates",
+        "SpringRemedyTest.loadsAlike",
         "nimbus-cannot-load-a-jwk",
     ),
     nimbus(
@@ -52,7 +51,7 @@ TRIALS = (
         "NimbusTest.decryptsRsa",
         Result.FAILS,
         "session-keys-never-destroyed",
-        "NimbusTest.decryptsRsaWithoutUnwrapping",
+        "NimbusRemedyTest.decryptsRsaAlike",
         "nimbus-with-rsa-oaep",
     ),
     nimbus(
@@ -60,7 +59,7 @@ TRIALS = (
         "NimbusTest.decryptsEcdh",
         Result.FAILS,
         "ecdh-plain-key",
-        "PlainEcdhTest.decryptsWithNimbus",
+        "EcdhRemedyTest.decryptsAlikeWithNimbus",
         "ecdh-es",
         is_alone=True,
     ),
@@ -73,7 +72,7 @@ TRIALS = (
         "SpringSecurityTest.signsRs256",
         Result.FAILS,
         "null-encoding",
-        "SpringSecurityTest.signsRs256WithHandle",
+        "SpringRemedyTest.servesTokensAndKeys",
         "spring-security",
     ),
     spring(
@@ -81,7 +80,7 @@ TRIALS = (
         "SpringSecurityTest.signsEs256",
         Result.FAILS,
         "null-encoding",
-        "SpringSecurityTest.signsWithOwnEncoder",
+        "SpringRemedyTest.encodesAlike",
         "spring-security",
     ),
     server(
@@ -89,7 +88,7 @@ TRIALS = (
         "SpringSecurityTest.servesTokensAndKeys",
         Result.FAILS,
         "null-encoding",
-        "SpringSecurityTest.servesTokensAndKeysWithHandle",
+        "SpringRemedyTest.servesTokensAndKeys",
         "spring-security",
         link="nimbus-cannot-load-a-jwk",
     ),
@@ -99,7 +98,7 @@ TRIALS = (
         "JjwtTest.signsPs256",
         Result.FAILS,
         "key-in-other-provider",
-        "JjwtTest.signsPs256WithProvider",
+        "JjwtRemedyTest.signsAlike",
         "jjwt-with-ps256-or-es256",
     ),
     jjwt(
@@ -107,7 +106,7 @@ TRIALS = (
         "JjwtTest.signsEs256",
         Result.MAY_FAIL,
         "provider-by-key-ec",
-        "JjwtTest.signsEs256WithProvider",
+        "JjwtRemedyTest.signsAlike",
         "jjwt-with-ps256-or-es256",
     ),
     jjwt(
@@ -115,7 +114,7 @@ TRIALS = (
         "JjwtTest.signsHs256",
         Result.FAILS,
         "",
-        "JjwtTest.signsHs256WithAlgorithm",
+        "JjwtRemedyTest.macsAlike",
         "jjwt-with-hs256",
         message="Unable to determine a suitable MAC",
     ),
@@ -125,7 +124,7 @@ TRIALS = (
         "JjwtTest.decryptsRsa",
         Result.FAILS,
         "null-encoding",
-        "JjwtTest.decryptsRsaWithOwnAlgorithm",
+        "JjwtRemedyTest.decryptsRsaAlike",
         "jjwt-with-rsa-oaep",
     ),
     jjwt(
@@ -133,7 +132,7 @@ TRIALS = (
         "JjwtTest.decryptsEcdh",
         Result.FAILS,
         "ecdh-plain-key",
-        "PlainEcdhTest.decryptsWithJjwt",
+        "EcdhRemedyTest.decryptsAlikeWithJjwt",
         "ecdh-es",
         is_alone=True,
     ),
@@ -152,7 +151,7 @@ TRIALS = (
         "Auth0Test.signsPs256",
         Result.FAILS,
         "key-in-other-provider",
-        "Auth0Test.signsPs256WithOwnAlgorithm",
+        "Auth0RemedyTest.signsAlike",
         "java-jwt-with-ps256",
     ),
     auth0(
@@ -160,16 +159,15 @@ TRIALS = (
         "Auth0Test.signsEs256",
         Result.MAY_FAIL,
         "provider-by-key-ec",
-        "PreferredProviderTest.signsEs256",
+        "Auth0RemedyTest.signsAlike",
         "java-jwt-with-es256",
-        PREFERRED,
     ),
     auth0(
         "sign HS256",
         "Auth0Test.signsHs256",
         Result.FAILS,
         "null-encoding",
-        "Auth0Test.signsHs256WithOwnAlgorithm",
+        "Auth0RemedyTest.macsAlike",
         "java-jwt-with-hs256",
         link="",
     ),
@@ -179,7 +177,7 @@ TRIALS = (
         "Jose4jTest.signsPs256",
         Result.FAILS,
         "key-in-other-provider",
-        "Jose4jTest.signsPs256WithProvider",
+        "Jose4jRemedyTest.signsAlike",
         "jose4j-with-ps256-or-es256",
     ),
     jose4j(
@@ -187,7 +185,7 @@ TRIALS = (
         "Jose4jTest.signsEs256",
         Result.MAY_FAIL,
         "provider-by-key-ec",
-        "Jose4jTest.signsEs256WithProvider",
+        "Jose4jRemedyTest.signsAlike",
         "jose4j-with-ps256-or-es256",
     ),
     jose4j("publish keys", "Jose4jTest.publishesKeys"),
@@ -196,7 +194,7 @@ TRIALS = (
         "Jose4jTest.decryptsRsa",
         Result.FAILS,
         "null-encoding",
-        "Jose4jTest.decryptsRsaWithoutUnwrapping",
+        "Jose4jRemedyTest.decryptsRsaAlike",
         "jose4j-with-rsa-oaep",
     ),
     jose4j(
@@ -204,7 +202,7 @@ TRIALS = (
         "Jose4jTest.decryptsEcdh",
         Result.FAILS,
         "ecdh-plain-key",
-        "PlainEcdhTest.decryptsWithJose4j",
+        "EcdhRemedyTest.decryptsAlikeWithJose4j",
         "ecdh-es",
         is_alone=True,
     ),
@@ -226,6 +224,10 @@ VARIANTS = (
     nimbus("ECKey.load", "NimbusTest.loadsEcKey", Result.FAILS, "null-encoding"),
     nimbus("decrypt A128CBC-HS256", "NimbusTest.decryptsRsaWithCbc", Result.FAILS, "null-encoding"),
     nimbus("encrypt `dir`", "NimbusTest.encryptsDirectly"),
+    nimbus("`dir` with a key of another length", "NimbusTest.encryptsDirectlyWithTheWrongLength"),
+    nimbus("`dir` with much data", "NimbusTest.encryptsTooMuchDirectly", Result.FAILS, "too-much-data"),
+    nimbus("`dir` with CBC", "NimbusTest.encryptsDirectlyWithCbc", Result.FAILS, message="is not supported"),
+    spring("in place of withKeyPair", "SpringSecurityTest.signsLikeWithKeyPair"),
     spring("sign HS256", "SpringSecurityTest.signsHs256", Result.FAILS, "null-encoding"),
     spring("sign PS256", "SpringSecurityTest.signsPs256", Result.FAILS, "null-encoding"),
     spring(
@@ -235,6 +237,13 @@ VARIANTS = (
         "sign ES256 with a handle", "SpringSecurityTest.signsEs256WithHandle", Result.MAY_FAIL, "provider-by-key-ec"
     ),
     jjwt("decrypt A256KW", "JjwtTest.decryptsKeyWrap", Result.FAILS, "null-encoding"),
+    auth0(
+        "verify a long token",
+        "Auth0Test.verifiesTooLongAToken",
+        Result.FAILS,
+        "too-much-data",
+        message="SignatureVerificationException",
+    ),
     jose4j("decrypt A256KW", "Jose4jTest.decryptsKeyWrap", Result.FAILS, "short-names"),
 )
 
@@ -247,6 +256,12 @@ def test_the_use_ends_as_the_table_says(trial, outcomes):
 @pytest.mark.parametrize("name", comparisons_in(FOLDER))
 def test_a_remedy_changes_only_where_the_key_is(name, outcomes):
     check_comparison(name, outcomes)
+
+
+def test_the_remedies_for_spring_work_on_the_oldest_boot(compiled, tmp_path):
+    classes = ("SpringRemedyTest", "Twins", "HsmJwks", "HsmJwtEncoder")
+
+    check_comparison(classes[0], run_with_other_versions(FOLDER / "oldest-boot", classes, compiled, tmp_path))
 
 
 @pytest.mark.parametrize("variant", VARIANTS, ids=str)

@@ -1,6 +1,4 @@
-import com.nimbusds.jose.EncryptionMethod;
 import java.security.Key;
-import org.jose4j.jca.ProviderContext;
 import org.jose4j.jwe.JsonWebEncryption;
 import org.jose4j.jwk.JsonWebKey;
 import org.jose4j.jwk.JsonWebKeySet;
@@ -28,16 +26,6 @@ class Jose4jTest {
   }
 
   @Test
-  void signsPs256WithProvider() throws Exception {
-    assertSigns(withProvider(signature("PS256", Application.privateKey("rsa"))));
-  }
-
-  @Test
-  void signsEs256WithProvider() throws Exception {
-    assertSigns(withProvider(signature("ES256", Application.privateKey("ec"))));
-  }
-
-  @Test
   void publishesKeys() throws Exception {
     JsonWebKey rsa = JsonWebKey.Factory.newJwk(Tokens.rsaPublicKey());
     rsa.setKeyId("rsa");
@@ -50,26 +38,6 @@ class Jose4jTest {
   @Test
   void decryptsRsa() throws Exception {
     Tokens.assertDecrypts("RSA-OAEP-256", with(Application.privateKey("rsa")));
-  }
-
-  @Test
-  void decryptsRsaWithoutUnwrapping() throws Exception {
-    Key privateKey = Application.privateKey("rsa");
-    Tokens.Decryption decryption =
-        token -> {
-          JsonWebEncryption jwe = encryption(token, privateKey);
-
-          ProviderContext context = new ProviderContext();
-          context
-              .getSuppliedKeyProviderContext()
-              .setKeyDecipherModeOverride(ProviderContext.KeyDecipherMode.DECRYPT);
-          jwe.setProviderContext(context);
-
-          return JwtClaims.parse(jwe.getPayload()).getSubject();
-        };
-
-    Tokens.assertDecrypts("RSA-OAEP-256", decryption);
-    Tokens.assertDecrypts("RSA-OAEP-256", EncryptionMethod.A128CBC_HS256, decryption);
   }
 
   @Test
@@ -87,7 +55,7 @@ class Jose4jTest {
     Tokens.assertDecrypts("A256KW", with(Tokens.aesKey()));
   }
 
-  private static JsonWebSignature signature(String algorithm, Key key) {
+  static JsonWebSignature signature(String algorithm, Key key) {
     JwtClaims claims = new JwtClaims();
     claims.setSubject(Tokens.SUBJECT);
 
@@ -95,13 +63,6 @@ class Jose4jTest {
     jws.setPayload(claims.toJson());
     jws.setAlgorithmHeaderValue(algorithm);
     jws.setKey(key);
-    return jws;
-  }
-
-  private static JsonWebSignature withProvider(JsonWebSignature jws) {
-    ProviderContext context = new ProviderContext();
-    context.getSuppliedKeyProviderContext().setSignatureProvider("CloudHSM");
-    jws.setProviderContext(context);
     return jws;
   }
 

@@ -1,6 +1,9 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.nimbusds.jose.EncryptionMethod;
+import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWEAlgorithm;
 import com.nimbusds.jose.JWEDecrypter;
 import com.nimbusds.jose.JWEHeader;
@@ -15,24 +18,19 @@ import com.nimbusds.jose.crypto.ECDSASigner;
 import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.RSADecrypter;
 import com.nimbusds.jose.crypto.RSASSASigner;
-import com.nimbusds.jose.crypto.opts.CipherMode;
-import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.EncryptedJWT;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import java.security.KeyStore;
-import java.security.PrivateKey;
-import java.security.Security;
 import java.security.interfaces.ECPrivateKey;
-import java.security.interfaces.ECPublicKey;
-import java.security.interfaces.RSAPublicKey;
-import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -53,26 +51,8 @@ class NimbusTest {
   }
 
   @Test
-  void signsPs256WithProvider() throws Exception {
-    PrivateKey privateKey = Application.privateKey("rsa");
-
-    JWSSigner signer = new RSASSASigner(privateKey);
-    signer.getJCAContext().setProvider(Security.getProvider("CloudHSM"));
-
-    assertSigns(JWSAlgorithm.PS256, signer);
-  }
-
-  @Test
   void signsEs256() throws Exception {
     assertSigns(JWSAlgorithm.ES256, new ECDSASigner((ECPrivateKey) Application.privateKey("ec")));
-  }
-
-  @Test
-  void signsEs256WithProvider() throws Exception {
-    JWSSigner signer = new ECDSASigner((ECPrivateKey) Application.privateKey("ec"));
-    signer.getJCAContext().setProvider(Security.getProvider("CloudHSM"));
-
-    assertSigns(JWSAlgorithm.ES256, signer);
   }
 
   @Test
@@ -100,19 +80,6 @@ class NimbusTest {
   }
 
   @Test
-  void publishesCertificates() throws Exception {
-    KeyStore keyStore = Application.keyStore();
-
-    var rsaKey = (RSAPublicKey) keyStore.getCertificate("rsa").getPublicKey();
-    var ecKey = (ECPublicKey) keyStore.getCertificate("ec").getPublicKey();
-    JWK rsa = new RSAKey.Builder(rsaKey).keyID("rsa").build();
-    JWK ec = new ECKey.Builder(Curve.P_256, ecKey).keyID("ec").build();
-    String json = new JWKSet(List.of(rsa, ec)).toString();
-
-    Tokens.assertPublishes(json, "rsa", "ec");
-  }
-
-  @Test
   void decryptsRsa() throws Exception {
     Tokens.assertDecrypts("RSA-OAEP-256", with(new RSADecrypter(Application.privateKey("rsa"))));
   }
@@ -124,16 +91,6 @@ class NimbusTest {
   }
 
   @Test
-  void decryptsRsaWithoutUnwrapping() throws Exception {
-    PrivateKey privateKey = Application.privateKey("rsa");
-
-    JWEDecrypter decrypter = new RSADecrypter(privateKey, null, Set.of(CipherMode.ENCRYPT_DECRYPT));
-
-    Tokens.assertDecrypts("RSA-OAEP-256", with(decrypter));
-    Tokens.assertDecrypts("RSA-OAEP-256", EncryptionMethod.A128CBC_HS256, with(decrypter));
-  }
-
-  @Test
   void decryptsEcdh() throws Exception {
     JWEDecrypter decrypter = new ECDHDecrypter((ECPrivateKey) Application.privateKey("ec"));
     Tokens.assertDecrypts("ECDH-ES", with(decrypter));
@@ -141,28 +98,55 @@ class NimbusTest {
 
   @Test
   void decryptsDirectly() throws Exception {
-    SecretKey secretKey = Tokens.aesKey();
-
-    DirectDecrypter decrypter = new DirectDecrypter(secretKey);
-
-    Tokens.assertDecrypts("dir", with(decrypter));
+    Tokens.assertDecrypts("dir", with(new DirectDecrypter(Tokens.aesKey())));
   }
 
   @Test
   void encryptsDirectly() throws Exception {
-    var header = new JWEHeader(JWEAlgorithm.DIR, EncryptionMethod.A256GCM);
-    var jwt = new EncryptedJWT(header, new JWTClaimsSet.Builder().subject(Tokens.SUBJECT).build());
-    jwt.encrypt(new DirectEncrypter(Tokens.aesKey()));
+    var encrypter = new DirectEncrypter(Tokens.aesKey());
+    Set<Base64URL> ivs = ConcurrentHashMap.newKeySet();
 
-    JWEDecrypter software = new DirectDecrypter(Tokens.SECRET);
-    software.getJCAContext().setProvider(Security.getProvider("SunJCE"));
-    assertEquals(Tokens.SUBJECT, with(software).subjectOf(jwt.serialize()));
+    Load.assertLeavesNoKey(
+        i -> {
+          EncryptedJWT jwt = encrypt(encrypter, EncryptionMethod.A256GCM, Tokens.SUBJECT);
+          assertTrue(ivs.add(jwt.getIV()));
+          var software = Jose4jTest.with(new SecretKeySpec(Tokens.SECRET, "AES"));
+          assertEquals(Tokens.SUBJECT, software.subjectOf(jwt.serialize()));
+        });
     Application.assertHsmDid("encrypt", "aes");
+  }
+
+  @Test
+  void encryptsDirectlyWithTheWrongLength() throws Exception {
+    var inSoftware = new DirectEncrypter(Tokens.SECRET);
+    assertThrows(JOSEException.class, () -> encrypt(inSoftware, EncryptionMethod.A128GCM, "a"));
+
+    SecretKey key = Tokens.aesKey();
+    String token = encrypt(new DirectEncrypter(key), EncryptionMethod.A128GCM, "a").serialize();
+    assertEquals("a", with(new DirectDecrypter(key)).subjectOf(token));
+  }
+
+  @Test
+  void encryptsTooMuchDirectly() throws Exception {
+    encrypt(new DirectEncrypter(Tokens.aesKey()), EncryptionMethod.A256GCM, "a".repeat(17_000));
+  }
+
+  @Test
+  void encryptsDirectlyWithCbc() throws Exception {
+    encrypt(new DirectEncrypter(Tokens.aesKey()), EncryptionMethod.A128CBC_HS256, "a");
   }
 
   @Test
   void decryptsKeyWrap() throws Exception {
     Tokens.assertDecrypts("A256KW", with(new AESDecrypter(Tokens.aesKey())));
+  }
+
+  private static EncryptedJWT encrypt(
+      DirectEncrypter encrypter, EncryptionMethod method, String subject) throws JOSEException {
+    var claims = new JWTClaimsSet.Builder().subject(subject).build();
+    var jwt = new EncryptedJWT(new JWEHeader(JWEAlgorithm.DIR, method), claims);
+    jwt.encrypt(encrypter);
+    return jwt;
   }
 
   private static void assertSigns(JWSAlgorithm algorithm, JWSSigner signer) throws Exception {
