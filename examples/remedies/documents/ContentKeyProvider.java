@@ -6,65 +6,116 @@ import java.security.Key;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.security.spec.AlgorithmParameterSpec;
+import java.util.Set;
 import javax.crypto.Cipher;
 import javax.crypto.CipherSpi;
-import javax.crypto.NoSuchPaddingException;
+import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Unwraps the key of a message by decrypting it with RSA-OAEP in the HSM, so that a library can
- * read its bytes. The private key stays in the HSM.
+ * Gives WSS4J the bytes of a message's key: where WSS4J unwraps that key, the HSM decrypts it.
+ *
+ * <pre>
+ * Security.addProvider(new ContentKeyProvider(cloudHsmProvider));
+ * crypto.setCryptoProvider(ContentKeyProvider.NAME);
+ * </pre>
+ *
+ * <p>It takes only RSA keys. The message's key is in the JVM's memory. Oracle's JDK takes ciphers
+ * only from signed providers, so this needs an OpenJDK build.
  */
-final class ContentKeyProvider extends Provider {
+public final class ContentKeyProvider extends Provider {
+  /** The value for {@code setCryptoProvider}, or for Merlin's property {@code cert.provider}. */
+  public static final String NAME = "ContentKeys";
+
   private static final long serialVersionUID = 1;
   private static final String OAEP = "RSA/ECB/OAEPPadding";
+  private static final String PKCS1 = "RSA/ECB/PKCS1Padding";
+  private static final Set<Integer> AES_KEY_BYTES = Set.of(16, 24, 32);
 
-  ContentKeyProvider(Provider hsm) {
-    super("ContentKeys", "1", "Unwraps keys by decrypting them in the HSM");
+  /** Creates a provider that decrypts with {@code hsm}. */
+  public ContentKeyProvider(Provider hsm) {
+    super(NAME, "1", "Unwraps keys by decrypting them in the HSM");
+    offerCipher(OAEP, hsm);
+    // WSS4J asks for this one only if the application has allowed RSA 1.5.
+    offerCipher(PKCS1, hsm);
+
+    // Merlin also reads and validates certificates with the provider that it is given.
+    forward("CertificateFactory", "X.509");
+    forward("CertPathValidator", "PKIX");
+  }
+
+  private void offerCipher(String transformation, Provider hsm) {
     putService(
-        new Service(this, "Cipher", OAEP, Unwrapper.class.getName(), null, null) {
+        new Service(this, "Cipher", transformation, Unwrapper.class.getName(), null, null) {
+          @Override
+          public Object newInstance(Object parameter) {
+            return new Unwrapper(transformation, hsm);
+          }
+
+          /** Code that names no provider must still unwrap its keys into the HSM. */
+          @Override
+          public boolean supportsParameter(Object key) {
+            return false;
+          }
+        });
+  }
+
+  private void forward(String type, String algorithm) {
+    Service usual = Security.getProviders(type + "." + algorithm)[0].getService(type, algorithm);
+    putService(
+        new Service(this, type, algorithm, usual.getClassName(), null, null) {
           @Override
           public Object newInstance(Object parameter) throws NoSuchAlgorithmException {
-            try {
-              return new Unwrapper(Cipher.getInstance(OAEP, hsm));
-            } catch (NoSuchPaddingException e) {
-              throw new NoSuchAlgorithmException(e);
-            }
+            return usual.newInstance(parameter);
           }
         });
   }
 
   private static final class Unwrapper extends CipherSpi {
-    private final Cipher rsa;
+    private final String transformation;
+    private final Provider hsm;
+    private Cipher rsa;
 
-    Unwrapper(Cipher rsa) {
-      this.rsa = rsa;
+    Unwrapper(String transformation, Provider hsm) {
+      this.transformation = transformation;
+      this.hsm = hsm;
     }
 
     @Override
     protected void engineInit(int mode, Key key, SecureRandom random) throws InvalidKeyException {
-      requireUnwrapping(mode);
+      rsa = cipherFor(mode, transformation);
       rsa.init(Cipher.DECRYPT_MODE, key);
     }
 
     @Override
     protected void engineInit(int mode, Key key, AlgorithmParameterSpec spec, SecureRandom random)
         throws InvalidKeyException, InvalidAlgorithmParameterException {
-      requireUnwrapping(mode);
-      rsa.init(Cipher.DECRYPT_MODE, key, spec);
+      if (!transformation.equals(OAEP) || !(spec instanceof OAEPParameterSpec oaep)) {
+        throw new InvalidAlgorithmParameterException("Only OAEP has parameters.");
+      }
+
+      // AWS's OAEPPadding stands for SHA-1, and each hash has a name of its own.
+      rsa = cipherFor(mode, "RSA/ECB/OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding");
+      rsa.init(Cipher.DECRYPT_MODE, key, oaep);
     }
 
     @Override
     protected void engineInit(int mode, Key key, AlgorithmParameters params, SecureRandom random)
-        throws InvalidKeyException, InvalidAlgorithmParameterException {
-      requireUnwrapping(mode);
-      rsa.init(Cipher.DECRYPT_MODE, key, params);
+        throws InvalidAlgorithmParameterException {
+      throw new InvalidAlgorithmParameterException("Pass an OAEPParameterSpec.");
     }
 
-    private static void requireUnwrapping(int mode) throws InvalidKeyException {
+    private Cipher cipherFor(int mode, String name) throws InvalidKeyException {
       if (mode != Cipher.UNWRAP_MODE) {
         throw new InvalidKeyException("This cipher only unwraps keys.");
+      }
+
+      try {
+        return Cipher.getInstance(name, hsm);
+      } catch (GeneralSecurityException e) {
+        throw new InvalidKeyException(e);
       }
     }
 
@@ -76,8 +127,15 @@ final class ContentKeyProvider extends Provider {
       }
 
       try {
-        return new SecretKeySpec(rsa.doFinal(wrapped), algorithm);
-      } catch (GeneralSecurityException e) {
+        byte[] key = rsa.doFinal(wrapped);
+        // A provider may answer a wrong padding of RSA 1.5 with random bytes of any length.
+        if (transformation.equals(PKCS1) && !AES_KEY_BYTES.contains(key.length)) {
+          throw new InvalidKeyException("The key has a wrong length.");
+        }
+        return new SecretKeySpec(key, algorithm);
+      } catch (GeneralSecurityException | RuntimeException e) {
+        // WSS4J hides this exception behind a random key, so the sender learns nothing about the
+        // padding. It would not hide an IllegalStateException.
         throw new InvalidKeyException(e);
       }
     }

@@ -1,53 +1,184 @@
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.security.GeneralSecurityException;
+import java.security.Key;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.KeyStoreSpi;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.cert.X509Certificate;
-import javax.security.auth.callback.CallbackHandler;
+import java.security.UnrecoverableKeyException;
+import java.security.cert.Certificate;
+import java.util.Collections;
+import java.util.Date;
+import java.util.Enumeration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Properties;
 import org.apache.wss4j.common.crypto.Merlin;
+import org.apache.wss4j.common.crypto.PasswordEncryptor;
 import org.apache.wss4j.common.ext.WSSecurityException;
-import org.apache.wss4j.common.ext.WSSecurityException.ErrorCode;
 
-/** Keeps one key and its certificate, so that WSS4J does not search the HSM for each message. */
-final class OneKeyMerlin extends Merlin {
-  private final String alias;
-  private final PrivateKey privateKey;
-  private final PublicKey publicKey;
-
-  OneKeyMerlin(KeyStore keyStore, String alias) throws GeneralSecurityException, IOException {
-    var certificate = keyStore.getCertificate(alias);
-    this.alias = alias;
-    privateKey = (PrivateKey) keyStore.getKey(alias, null);
-    publicKey = certificate.getPublicKey();
-
-    KeyStore inMemory = KeyStore.getInstance("PKCS12");
-    inMemory.load(null, null);
-    inMemory.setCertificateEntry(alias, certificate);
-    setKeyStore(inMemory);
-  }
-
-  @Override
-  public PrivateKey getPrivateKey(String wanted, String password) throws WSSecurityException {
-    return keyIf(alias.equals(wanted));
-  }
-
-  @Override
-  public PrivateKey getPrivateKey(X509Certificate wanted, CallbackHandler passwords)
-      throws WSSecurityException {
-    return getPrivateKey(wanted.getPublicKey(), passwords);
-  }
-
-  @Override
-  public PrivateKey getPrivateKey(PublicKey wanted, CallbackHandler passwords)
-      throws WSSecurityException {
-    return keyIf(publicKey.equals(wanted));
-  }
-
-  private PrivateKey keyIf(boolean matches) throws WSSecurityException {
-    if (!matches) {
-      throw new WSSecurityException(ErrorCode.SECURITY_TOKEN_UNAVAILABLE);
+/**
+ * Replaces {@code Merlin}, which searches the HSM for each message. This one reads the keystore's
+ * aliases and certificates once, and finds each key once. All decisions remain Merlin's.
+ *
+ * <p>It does not see later changes, so create a new one when you add or replace a key.
+ */
+public final class OneKeyMerlin extends Merlin {
+  /**
+   * Uses a loaded keystore. As with Merlin, call {@code setTrustStore} and {@code setCRLCertStore}
+   * if you have those.
+   *
+   * @param alias the default key; the keystore's other keys work too
+   */
+  public OneKeyMerlin(KeyStore keyStore, String alias)
+      throws GeneralSecurityException, IOException {
+    setKeyStore(snapshotOf(keyStore));
+    setDefaultX509Identifier(alias);
+    if (!getKeyStore().isKeyEntry(alias)) {
+      throw new KeyStoreException("The keystore has no key with the alias " + alias);
     }
-    return privateKey;
+  }
+
+  /** WSS4J calls this if the property {@code org.apache.wss4j.crypto.provider} names this class. */
+  public OneKeyMerlin(Properties properties, ClassLoader loader, PasswordEncryptor encryptor)
+      throws GeneralSecurityException, IOException, WSSecurityException {
+    super(properties, loader, encryptor);
+    if (getKeyStore() != null) {
+      setKeyStore(snapshotOf(getKeyStore()));
+    }
+  }
+
+  /** Without the lock, all threads that start together would miss Merlin's cache, and search. */
+  @Override
+  public synchronized PrivateKey getPrivateKey(String alias, String password)
+      throws WSSecurityException {
+    return super.getPrivateKey(alias, password);
+  }
+
+  private static KeyStore snapshotOf(KeyStore source) throws GeneralSecurityException, IOException {
+    var snapshot = new KeyStore(new Snapshot(source), source.getProvider(), source.getType()) {};
+    snapshot.load(null, null);
+    return snapshot;
+  }
+
+  private record Entry(boolean isKey, Certificate certificate, Certificate[] chain) {}
+
+  /** Answers from memory. Only a key comes from the source, and Merlin's cache then keeps it. */
+  private static final class Snapshot extends KeyStoreSpi {
+    private static final Entry ABSENT = new Entry(false, null, null);
+
+    private final KeyStore source;
+    private final Map<String, Entry> entries = new LinkedHashMap<>();
+
+    Snapshot(KeyStore source) throws KeyStoreException {
+      this.source = source;
+      for (String alias : Collections.list(source.aliases())) {
+        // An alias without a certificate can only be a key, which saves a search for each.
+        Certificate certificate = source.getCertificate(alias);
+        boolean isKey = certificate == null || source.isKeyEntry(alias);
+        Certificate[] chain = certificate == null ? null : source.getCertificateChain(alias);
+        entries.put(alias, new Entry(isKey, certificate, chain));
+      }
+    }
+
+    private Entry entry(String alias) {
+      return entries.getOrDefault(alias, ABSENT);
+    }
+
+    @Override
+    public Key engineGetKey(String alias, char[] password)
+        throws NoSuchAlgorithmException, UnrecoverableKeyException {
+      try {
+        return source.getKey(alias, password);
+      } catch (KeyStoreException e) {
+        throw new IllegalStateException("The keystore is not loaded.", e);
+      }
+    }
+
+    @Override
+    public Certificate[] engineGetCertificateChain(String alias) {
+      Certificate[] chain = entry(alias).chain();
+      return chain == null ? null : chain.clone();
+    }
+
+    @Override
+    public Certificate engineGetCertificate(String alias) {
+      return entry(alias).certificate();
+    }
+
+    @Override
+    public String engineGetCertificateAlias(Certificate certificate) {
+      return entries.keySet().stream()
+          .filter(alias -> certificate.equals(entry(alias).certificate()))
+          .findFirst()
+          .orElse(null);
+    }
+
+    @Override
+    public Enumeration<String> engineAliases() {
+      return Collections.enumeration(entries.keySet());
+    }
+
+    @Override
+    public boolean engineContainsAlias(String alias) {
+      return entries.containsKey(alias);
+    }
+
+    @Override
+    public int engineSize() {
+      return entries.size();
+    }
+
+    @Override
+    public boolean engineIsKeyEntry(String alias) {
+      return entry(alias).isKey();
+    }
+
+    @Override
+    public boolean engineIsCertificateEntry(String alias) {
+      return engineContainsAlias(alias) && !engineIsKeyEntry(alias);
+    }
+
+    @Override
+    public void engineLoad(InputStream stream, char[] password) {
+      if (stream != null) {
+        throw new UnsupportedOperationException("Create a new OneKeyMerlin instead.");
+      }
+    }
+
+    // Merlin needs none of the other methods.
+
+    @Override
+    public Date engineGetCreationDate(String alias) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void engineSetKeyEntry(String alias, Key key, char[] password, Certificate[] chain) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void engineSetCertificateEntry(String alias, Certificate certificate) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void engineDeleteEntry(String alias) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void engineStore(OutputStream stream, char[] password) {
+      throw new UnsupportedOperationException();
+    }
   }
 }

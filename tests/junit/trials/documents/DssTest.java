@@ -15,10 +15,9 @@ import eu.europa.esig.dss.token.KeyStoreSignatureTokenConnection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyStore.PasswordProtection;
-import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.Security;
-import java.security.Signature;
+import java.util.Date;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +25,10 @@ import org.junit.jupiter.api.Test;
 
 /** The EU's DSS with CAdES baseline B, as in the chapter "Signature creation" of its cookbook. */
 class DssTest {
-  private static final byte[] CONTENT = "Contract".getBytes(StandardCharsets.UTF_8);
+  static final byte[] CONTENT = "Contract".getBytes(StandardCharsets.UTF_8);
+
+  /** One time for all signatures, so that two of them can be compared. */
+  private static final Date NOW = new Date();
 
   /** DSS registers BouncyCastle. A team that adds CloudHSM last has it behind that provider. */
   @BeforeAll
@@ -56,54 +58,41 @@ class DssTest {
     sign(token(), "ec", EncryptionAlgorithm.ECDSA);
   }
 
-  @Test
-  void signsWithPssAndNamedProvider() throws Exception {
-    sign(tokenOf(Application.HSM), "rsa", EncryptionAlgorithm.RSASSA_PSS);
-  }
-
-  @Test
-  void signsWithEcAndNamedProvider() throws Exception {
-    sign(tokenOf(Application.HSM), "ec", EncryptionAlgorithm.ECDSA);
-  }
-
   private static KeyStoreSignatureTokenConnection token() throws IOException {
     String file = System.getProperty("hsmbridge.keystore");
     var password = new PasswordProtection(Application.PASSWORD);
     return new KeyStoreSignatureTokenConnection(file, "CloudHSM", password);
   }
 
-  private static KeyStoreSignatureTokenConnection tokenOf(Provider provider) throws IOException {
-    String file = System.getProperty("hsmbridge.keystore");
-    var password = new PasswordProtection(Application.PASSWORD);
-    return new KeyStoreSignatureTokenConnection(file, "CloudHSM", password) {
-      @Override
-      protected Signature getSignatureInstance(String name) throws NoSuchAlgorithmException {
-        return Signature.getInstance(name, provider);
-      }
-    };
-  }
-
-  /** Signs in the cookbook's three steps, and closes the token. */
+  /** Signs, and closes the token. */
   private static void sign(
       KeyStoreSignatureTokenConnection token, String label, EncryptionAlgorithm algorithm)
       throws Exception {
     try (token) {
       DSSPrivateKeyEntry key = token.getKey(label);
-      var parameters = new CAdESSignatureParameters();
-      parameters.setSignatureLevel(SignatureLevel.CAdES_BASELINE_B);
-      parameters.setSignaturePackaging(SignaturePackaging.DETACHED);
-      parameters.setDigestAlgorithm(DigestAlgorithm.SHA256);
-      parameters.setSigningCertificate(key.getCertificate());
-      parameters.setCertificateChain(key.getCertificateChain());
-      parameters.setEncryptionAlgorithm(algorithm);
-
-      var service = new CAdESService(new CommonCertificateVerifier());
-      var document = new InMemoryDocument(CONTENT);
-      ToBeSigned data = service.getDataToSign(document, parameters);
-      SignatureValue value = token.sign(data, parameters.getSignatureAlgorithm(), key);
-      byte[] signature = DSSUtils.toByteArray(service.signDocument(document, parameters, value));
-
-      Cms.assertSignedByHsm(CONTENT, signature, label);
+      Cms.assertSignedByHsm(CONTENT, sign(token, key, algorithm, DigestAlgorithm.SHA256), label);
     }
+  }
+
+  /** Signs in the cookbook's three steps. */
+  static byte[] sign(
+      KeyStoreSignatureTokenConnection token,
+      DSSPrivateKeyEntry key,
+      EncryptionAlgorithm algorithm,
+      DigestAlgorithm digest) {
+    var parameters = new CAdESSignatureParameters();
+    parameters.setSignatureLevel(SignatureLevel.CAdES_BASELINE_B);
+    parameters.setSignaturePackaging(SignaturePackaging.DETACHED);
+    parameters.setDigestAlgorithm(digest);
+    parameters.setSigningCertificate(key.getCertificate());
+    parameters.setCertificateChain(key.getCertificateChain());
+    parameters.setEncryptionAlgorithm(algorithm);
+    parameters.bLevel().setSigningDate(NOW);
+
+    var service = new CAdESService(new CommonCertificateVerifier());
+    var document = new InMemoryDocument(CONTENT);
+    ToBeSigned data = service.getDataToSign(document, parameters);
+    SignatureValue value = token.sign(data, parameters.getSignatureAlgorithm(), key);
+    return DSSUtils.toByteArray(service.signDocument(document, parameters, value));
   }
 }

@@ -1,4 +1,3 @@
-import java.security.Provider;
 import java.util.List;
 import javax.xml.crypto.dsig.CanonicalizationMethod;
 import javax.xml.crypto.dsig.DigestMethod;
@@ -7,6 +6,7 @@ import javax.xml.crypto.dsig.Transform;
 import javax.xml.crypto.dsig.XMLSignature;
 import javax.xml.crypto.dsig.XMLSignatureFactory;
 import javax.xml.crypto.dsig.dom.DOMSignContext;
+import javax.xml.crypto.dsig.keyinfo.KeyInfo;
 import javax.xml.crypto.dsig.spec.C14NMethodParameterSpec;
 import javax.xml.crypto.dsig.spec.TransformParameterSpec;
 import org.junit.jupiter.api.Test;
@@ -31,34 +31,15 @@ class JdkXmlTest {
     sign("ec", SignatureMethod.ECDSA_SHA256);
   }
 
-  @Test
-  void signsWithPssAndNamedProvider() throws Exception {
-    signWith(Application.HSM, "rsa", RSA_PSS);
-  }
-
-  @Test
-  void signsWithEcAndNamedProvider() throws Exception {
-    signWith(Application.HSM, "ec", SignatureMethod.ECDSA_SHA256);
-  }
-
   private static void sign(String label, String method) throws Exception {
     Document document = Xml.order("book");
     var context = new DOMSignContext(Application.privateKey(label), document.getDocumentElement());
-    envelopedSignature(method).sign(context);
+    envelopedSignature(method, null).sign(context);
 
     Xml.assertSignedByHsm(document, label);
   }
 
-  private static void signWith(Provider provider, String label, String method) throws Exception {
-    Document document = Xml.order("book");
-    var context = new DOMSignContext(Application.privateKey(label), document.getDocumentElement());
-    context.setProperty("org.jcp.xml.dsig.internal.dom.SignatureProvider", provider);
-    envelopedSignature(method).sign(context);
-
-    Xml.assertSignedByHsm(document, label);
-  }
-
-  private static XMLSignature envelopedSignature(String method) throws Exception {
+  static XMLSignature envelopedSignature(String method, KeyInfo keyInfo) throws Exception {
     XMLSignatureFactory factory = XMLSignatureFactory.getInstance("DOM");
     var digest = factory.newDigestMethod(DigestMethod.SHA256, null);
     var enveloped = factory.newTransform(Transform.ENVELOPED, (TransformParameterSpec) null);
@@ -69,6 +50,6 @@ class JdkXmlTest {
 
     var signedInfo =
         factory.newSignedInfo(exclusive, factory.newSignatureMethod(method, null), List.of(whole));
-    return factory.newXMLSignature(signedInfo, null);
+    return factory.newXMLSignature(signedInfo, keyInfo);
   }
 }

@@ -12,7 +12,6 @@ import java.security.cert.X509Certificate;
 import java.util.Enumeration;
 import java.util.List;
 import org.apache.pdfbox.Loader;
-import org.apache.pdfbox.io.RandomAccessReadBuffer;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.pdfbox.pdmodel.PDPage;
 import org.apache.pdfbox.pdmodel.encryption.AccessPermission;
@@ -31,39 +30,17 @@ import org.junit.jupiter.api.Test;
 
 /** PDFBox, as in its example CreateSignature and the Javadoc of {@code Loader.loadPDF}. */
 class PdfBoxTest {
-  private static final int DOCUMENTS = 100;
-  private static final String TITLE = "Invoice 1";
+  static final String TITLE = "Invoice 1";
 
-  /** The example takes the first alias that has a certificate, and casts each key until then. */
   @Test
   void signsWithFirstKey() throws Exception {
     KeyStore keyStore = Application.keyStore();
-    Enumeration<String> aliases = keyStore.aliases();
-    String alias;
-    PrivateKey privateKey;
-    Certificate[] chain;
-    do {
-      alias = aliases.nextElement();
-      privateKey = (PrivateKey) keyStore.getKey(alias, Application.PASSWORD);
-      chain = keyStore.getCertificateChain(alias);
-    } while (chain == null);
-
-    assertSignedByHsm(sign(privateKey, chain), alias);
-  }
-
-  @Test
-  void signsWithNamedKey() throws Exception {
-    KeyStore keyStore = Application.keyStore();
-    String alias = "rsa";
-    var privateKey = (PrivateKey) keyStore.getKey(alias, null);
-    Certificate[] chain = keyStore.getCertificateChain(alias);
-
-    assertSignedByHsm(sign(privateKey, chain), alias);
+    signAsTheExample(keyStore, keyStore.aliases());
   }
 
   @Test
   void decrypts() throws Exception {
-    byte[] pdf = encryptedPdf();
+    byte[] pdf = encrypted(256, Application.certificate("rsa"));
     String password = new String(Application.PASSWORD);
     try (InputStream keyStore = new FileInputStream(System.getProperty("hsmbridge.keystore"));
         PDDocument document = Loader.loadPDF(pdf, password, keyStore, "rsa")) {
@@ -72,19 +49,17 @@ class PdfBoxTest {
     Application.assertHsmDid("decrypt", "rsa");
   }
 
-  @Test
-  void decryptsWithOwnParser() throws Exception {
-    byte[] pdf = encryptedPdf();
-    PrivateKey privateKey = Application.privateKey("rsa");
-    X509Certificate certificate = Application.certificate("rsa");
+  /** The example takes the first alias that has a certificate, and casts each key until then. */
+  static byte[] signAsTheExample(KeyStore keyStore, Enumeration<String> aliases) throws Exception {
+    PrivateKey privateKey;
+    Certificate[] chain;
+    do {
+      String alias = aliases.nextElement();
+      privateKey = (PrivateKey) keyStore.getKey(alias, Application.PASSWORD);
+      chain = keyStore.getCertificateChain(alias);
+    } while (chain == null);
 
-    for (int i = 0; i < DOCUMENTS; i++) {
-      var parser = new HsmPdfParser(new RandomAccessReadBuffer(pdf), privateKey, certificate);
-      try (PDDocument document = parser.parse()) {
-        assertEquals(TITLE, document.getDocumentInformation().getTitle());
-      }
-    }
-    Application.assertHsmDid("decrypt", "rsa");
+    return sign(privateKey, chain);
   }
 
   private static byte[] sign(PrivateKey key, Certificate[] chain) throws IOException {
@@ -115,28 +90,26 @@ class PdfBoxTest {
     }
   }
 
-  private static void assertSignedByHsm(byte[] pdf, String label) throws Exception {
-    try (PDDocument document = Loader.loadPDF(pdf)) {
-      PDSignature signature = document.getLastSignatureDictionary();
-      Cms.assertSignedByHsm(signature.getSignedContent(pdf), signature.getContents(), label);
-    }
-  }
-
-  /** Returns what a sender makes, who has only the certificate. */
-  private static byte[] encryptedPdf() throws Exception {
-    var recipient = new PublicKeyRecipient();
-    recipient.setX509(Application.certificate("rsa"));
-    recipient.setPermission(new AccessPermission());
+  /** Returns what a sender makes with PDFBox. Only the last recipient may print. */
+  static byte[] encrypted(int bits, X509Certificate... certificates) throws IOException {
     var policy = new PublicKeyProtectionPolicy();
-    policy.addRecipient(recipient);
-    policy.setEncryptionKeyLength(256);
+    policy.setEncryptionKeyLength(bits);
+    for (X509Certificate certificate : certificates) {
+      var permission = new AccessPermission();
+      permission.setCanModify(false);
+      permission.setCanPrint(certificate == certificates[certificates.length - 1]);
+      var recipient = new PublicKeyRecipient();
+      recipient.setX509(certificate);
+      recipient.setPermission(permission);
+      policy.addRecipient(recipient);
+    }
 
     PDDocument document = invoice();
     document.protect(policy);
     return bytesOf(document);
   }
 
-  private static PDDocument invoice() {
+  static PDDocument invoice() {
     var document = new PDDocument();
     document.addPage(new PDPage());
     document.getDocumentInformation().setTitle(TITLE);
@@ -144,7 +117,7 @@ class PdfBoxTest {
   }
 
   /** Saves and closes a document. */
-  private static byte[] bytesOf(PDDocument document) throws IOException {
+  static byte[] bytesOf(PDDocument document) throws IOException {
     try (document) {
       var bytes = new ByteArrayOutputStream();
       document.save(bytes);

@@ -1,11 +1,6 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.security.KeyStore;
-import java.security.Provider;
-import java.security.Security;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Properties;
 import javax.crypto.KeyGenerator;
 import javax.security.auth.callback.Callback;
@@ -20,7 +15,6 @@ import org.apache.wss4j.dom.message.WSSecHeader;
 import org.apache.wss4j.dom.message.WSSecSignature;
 import org.apache.wss4j.dom.util.WSSecurityUtil;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
@@ -33,11 +27,6 @@ class Wss4jTest {
   @BeforeAll
   static void start() {
     WSSConfig.init();
-  }
-
-  @AfterEach
-  void removeContentKeyProvider() {
-    Security.removeProvider("ContentKeys");
   }
 
   @AfterAll
@@ -57,26 +46,9 @@ class Wss4jTest {
   }
 
   @Test
-  void signsManyMessagesWithOneKey() throws Exception {
-    KeyStore keyStore = Application.keyStore();
-    String alias = "rsa";
-    Crypto crypto = new OneKeyMerlin(keyStore, alias);
-    signManyMessages(crypto);
-  }
-
-  @Test
   void signsWithEc() throws Exception {
     Document signed = sign(newSignature(), merlin(), "ec", WSConstants.ECDSA_SHA256);
     Xml.assertSignedByHsm(signed, "ec");
-  }
-
-  @Test
-  void signsWithEcAndNamedProvider() throws Exception {
-    Provider provider = Application.HSM;
-    WSSecSignature signature = newSignature();
-    signature.setSignatureProvider(provider);
-
-    Xml.assertSignedByHsm(sign(signature, merlin(), "ec", WSConstants.ECDSA_SHA256), "ec");
   }
 
   @Test
@@ -84,27 +56,6 @@ class Wss4jTest {
     Document message = encrypted(Application.certificate("rsa"), WSConstants.ISSUER_SERIAL);
     assertEquals("book", decrypt(message, merlin()));
     Application.assertHsmDid("unwrap", "rsa");
-  }
-
-  @Test
-  void decryptsWithContentKeyProvider() throws Exception {
-    Provider provider = Application.HSM;
-    KeyStore keyStore = Application.keyStore();
-    String alias = "rsa";
-
-    Security.addProvider(new ContentKeyProvider(provider));
-    Crypto decryptionCrypto = new OneKeyMerlin(keyStore, alias);
-    decryptionCrypto.setCryptoProvider("ContentKeys");
-    decryptionCrypto.setCertificateFactory(CertificateFactory.getInstance("X.509"));
-
-    // A message either names the certificate, or contains it.
-    X509Certificate certificate = Application.certificate(alias);
-    for (int reference : List.of(WSConstants.ISSUER_SERIAL, WSConstants.BST_DIRECT_REFERENCE)) {
-      for (int i = 0; i < MESSAGES / 2; i++) {
-        assertEquals("book", decrypt(encrypted(certificate, reference), decryptionCrypto));
-      }
-    }
-    Application.assertHsmDid("decrypt", "rsa");
   }
 
   private static Crypto merlin() throws Exception {
@@ -125,11 +76,11 @@ class Wss4jTest {
     Xml.assertSignedByHsm(signed, "rsa");
   }
 
-  private static WSSecSignature newSignature() throws Exception {
+  static WSSecSignature newSignature() throws Exception {
     return new WSSecSignature(headerOf(message()));
   }
 
-  private static Document sign(WSSecSignature signature, Crypto crypto, String label, String method)
+  static Document sign(WSSecSignature signature, Crypto crypto, String label, String method)
       throws Exception {
     signature.setUserInfo(label, PASSWORD);
     signature.setSignatureAlgorithm(method);
@@ -147,12 +98,12 @@ class Wss4jTest {
     return WSSecurityUtil.findBodyElement(message).getTextContent();
   }
 
-  private static void givePassword(Callback[] callbacks) {
+  static void givePassword(Callback[] callbacks) {
     ((WSPasswordCallback) callbacks[0]).setPassword(PASSWORD);
   }
 
   /** Returns what a sender makes, who has only the certificate. */
-  private static Document encrypted(X509Certificate certificate, int reference) throws Exception {
+  static Document encrypted(X509Certificate certificate, int reference) throws Exception {
     KeyGenerator generator = KeyGenerator.getInstance("AES", "SunJCE");
     generator.init(256);
 
@@ -163,7 +114,7 @@ class Wss4jTest {
     return encryption.build(null, generator.generateKey());
   }
 
-  private static Document message() throws Exception {
+  static Document message() throws Exception {
     return Xml.parse(
         """
         <soap:Envelope xmlns:soap="http://schemas.xmlsoap.org/soap/envelope/">
@@ -172,7 +123,7 @@ class Wss4jTest {
         """);
   }
 
-  private static WSSecHeader headerOf(Document message) throws Exception {
+  static WSSecHeader headerOf(Document message) throws Exception {
     var header = new WSSecHeader(message);
     header.insertSecurityHeader();
     return header;

@@ -8,46 +8,44 @@ REMEDIES = (
     LibraryRemedy(
         ("org.apache.wss4j.common.crypto.Merlin",),
         SEARCHES,
-        "Give WSS4J a `Merlin` that finds the key once",
+        "Use `OneKeyMerlin` in place of WSS4J's `Merlin`. It finds each key once",
         "many-messages-with-wss4j",
     ),
     LibraryRemedy(
         ("org.apache.wss4j.dom.message.",),
         (*NO_PROVIDER, "ecdsa-p1363"),
-        "Give WSS4J the provider CloudHSM, with `setSignatureProvider` of the `WSSecSignature`",
+        "Use `HsmWsSignature` in place of WSS4J's `WSSecSignature`. It names the provider CloudHSM",
         "ec-signatures-with-wss4j",
     ),
     LibraryRemedy(
         ("org.apache.wss4j.dom.processor.EncryptedKeyProcessor",),
         ("provider-rule",),
-        "WSS4J needs the bytes of each message's key. Give its `Crypto` a small provider that decrypts that key in "
-        "the HSM",
+        "WSS4J needs the bytes of each message's key. Register `ContentKeyProvider`, which decrypts that key in the "
+        "HSM, and pass its name to `setCryptoProvider` of the `Crypto`",
         "decrypting-with-wss4j",
     ),
     LibraryRemedy(
         ("org.jcp.xml.dsig.",),
         (*NO_PROVIDER, "ecdsa-p1363"),
-        "Set the property `org.jcp.xml.dsig.internal.dom.SignatureProvider` of the `DOMSignContext` to the provider "
-        "CloudHSM",
+        "Use `HsmSignContext` in place of `DOMSignContext`. It names the provider CloudHSM",
         "xml-signatures-in-the-jdk",
     ),
     LibraryRemedy(
         ("org.apache.xml.security.algorithms.",),
         NO_PROVIDER,
-        "Pass the provider CloudHSM to the constructor of Santuario's `XMLSignature`",
+        "Create Santuario's `XMLSignature` with `HsmXmlSignature`, which names the provider CloudHSM",
         "signing-with-santuario",
     ),
     LibraryRemedy(
         ("org.apache.xml.security.encryption.",),
         (*LEAKED_KEYS, "too-much-data"),
-        "Do not call Santuario's `setKEK`. Decrypt the `EncryptedKey` with CloudHSM's RSA cipher, and give "
-        "`XMLCipher` the result",
+        "Use `HsmKeyResolver` in place of Santuario's `setKEK`. It decrypts only the document's key in the HSM",
         "decrypting-with-santuario",
     ),
     LibraryRemedy(
         ("eu.europa.esig.dss.token.",),
         NO_PROVIDER,
-        "Override `getSignatureInstance` of DSS's token, and name the provider CloudHSM there",
+        "Use `HsmSignatureToken` as DSS's token. It names the provider CloudHSM",
         "signing-with-dss",
     ),
 )
