@@ -1,13 +1,17 @@
 """The libraries for data, and BouncyCastle's CMS and certificates."""
 
+import re
 from functools import partial
 
 import pytest
 
 from bridge.production.judge import FailOn, judge
+from junit.runs import JUnit, jars_of
 from junit.trials.checks import check_comparison, check_messages, check_trial
-from junit.trials.running import HERE, Result, Trial, comparisons_in
+from junit.trials.known_keys import known_keys
+from junit.trials.running import HERE, REMEDIES, Result, Trial, comparisons_in, jars_in
 from support.needs import needs
+from support.short_lived import compile_java
 
 pytestmark = [pytest.mark.programs, needs("mvn")]
 
@@ -15,6 +19,7 @@ _bouncy_castle = partial(Trial, "BouncyCastle", "bcpkix-jdk18on")
 _spring = partial(Trial, "Spring Security", "spring-security-crypto")
 _tink = partial(Trial, "Tink", "tink")
 _encryption_sdk = partial(Trial, "AWS Encryption SDK", "aws-encryption-sdk-java")
+_s3 = partial(Trial, "S3 Encryption Client", "amazon-s3-encryption-client-java")
 
 FOLDER = HERE / "data"
 TRIALS = (
@@ -24,7 +29,7 @@ TRIALS = (
         "CmsSignatureTest.signsWithEcAndNoProvider",
         Result.MAY_FAIL,
         finding="provider-by-key-ec",
-        remedied="CmsSignatureTest.signsWithCloudHsm",
+        remedied="SignerRemedyTest.signsWithTheSameAlgorithms",
         section="bouncycastle-signers",
     ),
     _bouncy_castle(
@@ -32,7 +37,15 @@ TRIALS = (
         "CmsSignatureTest.signsWithBouncyCastlesProvider",
         Result.FAILS,
         finding="key-in-other-provider",
-        remedied="CmsSignatureTest.signsWithCloudHsm",
+        remedied="SignerRemedyTest.signsWithTheSameAlgorithms",
+        section="bouncycastle-signers",
+    ),
+    _bouncy_castle(
+        "sign CMS with a salt length of your own for PSS, and the provider `CloudHSM`",
+        "CmsSignatureTest.signsWithAnotherSaltAndCloudHsm",
+        Result.MAY_FAIL,
+        finding="algorithm-parameters",
+        remedied="CmsSignatureTest.signsWithAnotherSaltAndNoProvider",
         section="bouncycastle-signers",
     ),
     _bouncy_castle(
@@ -53,15 +66,16 @@ TRIALS = (
         "CmsEnvelopeTest.decryptsMany",
         Result.FAILS,
         finding="session-keys-never-destroyed",
-        remedied="CmsEnvelopeTest.decryptsManyAndDestroys",
+        remedied="CmsNonFipsRemedyTest.decryptsManyWithEitherPadding",
         section="cms-recipients",
+        is_alone=True,
     ),
     _bouncy_castle(
         "decrypt CMS with AES-GCM",
         "CmsEnvelopeTest.decryptsGcm",
         Result.FAILS,
         finding="algorithm-parameters",
-        remedied="CmsEnvelopeTest.decryptsContentInSoftware",
+        remedied="CmsEnvelopeRemedyTest.readsEachCipher",
         section="cms-with-gcm",
     ),
     _bouncy_castle(
@@ -69,7 +83,7 @@ TRIALS = (
         "CmsEnvelopeTest.decryptsPkcs1",
         Result.FAILS,
         finding="fips-pkcs1-encryption",
-        remedied="CmsEnvelopeTest.encryptsManyWithNoProvider",
+        remedied="CmsEnvelopeRemedyTest.sendsOaepWithNoProvider",
         section="cms-senders",
     ),
     _bouncy_castle(
@@ -77,7 +91,7 @@ TRIALS = (
         "CmsEnvelopeTest.encryptsManyWithCloudHsm",
         Result.FAILS,
         finding="session-keys-never-destroyed",
-        remedied="CmsEnvelopeTest.encryptsManyWithNoProvider",
+        remedied="CmsEnvelopeRemedyTest.sendsOaepWithNoProvider",
         section="cms-senders",
     ),
     *(
@@ -86,7 +100,7 @@ TRIALS = (
             f"SpringEncryptorsTest.{test}",
             Result.FAILS,
             finding="null-encoding",
-            remedied="SpringEncryptorsTest.encryptsWithDataKey",
+            remedied="SpringRemedyTest.aDataKeyReadsWhatItEncryptedBeforeItWasSealed",
             section="spring-aes-encryptors",
         )
         for encryptor, test in (
@@ -100,7 +114,7 @@ TRIALS = (
         "SpringEncryptorsTest.decryptsWithRsa",
         Result.FAILS,
         finding="fips-pkcs1-encryption",
-        remedied="SpringEncryptorsTest.decryptsWithOaep",
+        remedied="SpringRemedyTest.rsaHasSpringsFormatAndLeavesNoKey",
         section="spring-rsa-encryptors",
     ),
     _tink(
@@ -108,18 +122,18 @@ TRIALS = (
         "TinkTest.importsTheKey",
         Result.FAILS,
         finding="null-encoding",
-        remedied="TinkTest.encryptsEnvelopes",
+        remedied="TinkRemedyTest.encryptsEnvelopes",
         section="tink",
         link="",
     ),
-    _tink("encrypt a keyset with [your own `Aead`](remedies/data.md#tink)", "TinkTest.encryptsKeyset"),
+    _tink("encrypt a keyset with [your own `Aead`](remedies/data.md#tink)", "TinkRemedyTest.encryptsKeyset"),
     _encryption_sdk("encrypt with RSA in `JceMasterKey`", "EncryptionSdkTest.encryptsWithRsa"),
     _encryption_sdk(
         "encrypt with AES in `JceMasterKey`",
         "EncryptionSdkTest.encryptsWithAes",
         Result.FAILS,
         finding="gcm-iv-not-read",
-        remedied="EncryptionSdkTest.encryptsWithRsa",
+        remedied="EncryptionSdkRemedyTest.exchangesMessagesWithJceMasterKey",
         section="aws-encryption-sdk",
     ),
     _encryption_sdk(
@@ -127,9 +141,25 @@ TRIALS = (
         "EncryptionSdkTest.encryptsWithRawKeyring",
         Result.FAILS,
         finding="null-encoding",
-        remedied="EncryptionSdkTest.encryptsWithRsa",
+        remedied="EncryptionSdkRemedyTest.exchangesMessagesWithARawKeyring",
         section="aws-encryption-sdk",
         link="",
+    ),
+    _s3(
+        "store an object with an AES key",
+        "S3Test.storesWithAes",
+        Result.FAILS,
+        finding="gcm-iv-not-read",
+        remedied="S3RemedyTest.exchangesObjectsWithAes",
+        section="s3-encryption-client-with-aes",
+    ),
+    _s3(
+        "read an object with an RSA pair",
+        "S3Test.storesWithRsa",
+        Result.FAILS,
+        finding="unsupported-key",
+        remedied="S3RemedyTest.exchangesObjectsWithRsa",
+        section="s3-encryption-client-with-rsa",
     ),
 )
 
@@ -142,6 +172,36 @@ def test_the_use_ends_as_the_table_says(trial, outcomes):
 @pytest.mark.parametrize("name", comparisons_in(FOLDER))
 def test_a_remedy_changes_only_where_the_key_is(name, outcomes):
     check_comparison(name, outcomes)
+
+
+def test_the_remedies_cause_not_even_a_note(outcomes):
+    in_fips_mode = [test for test in outcomes if "RemedyTest." in test and "NonFips" not in test]
+    found = {(test, name) for test in in_fips_mode for name in outcomes[test].findings()}
+
+    assert found == {
+        ("CmsEnvelopeRemedyTest.refusesPkcs1InFipsModeWithACheckedException", "fips-pkcs1-encryption"),
+        ("TinkRemedyTest.refusesMoreThanTheHsmTakes", "too-much-data"),
+    }
+
+
+def test_springs_remedies_work_under_the_oldest_boot(compiled, tmp_path):
+    """The RSA encryptors are in another jar and package there, so the imports change as the page says."""
+    remedies = [REMEDIES / "data" / name for name in ("DataKeys.java", "OaepEncryptors.java")]
+    for file in (*remedies, FOLDER / "SpringRemedyTest.java", FOLDER / "WithKnownAes.java"):
+        source = re.sub(r"crypto\.encrypt\.(?=Rsa|KeyStoreKeyFactory)", "rsa.crypto.", file.read_text())
+        (tmp_path / file.name).write_text(source)
+    junit = [jar for jar in jars_of("oldest") if not jar.name.startswith("spring-")]
+    jars = [compiled, *junit, *jars_in(FOLDER / "oldest-spring")]
+    sources = [*tmp_path.glob("*.java"), *HERE.glob("common/*.java")]
+    classes = compile_java(sources, tmp_path / "classes", "--release", "17", libraries=jars)
+
+    settings = (FOLDER / "hsmbridge.properties").read_text()
+    run = JUnit("oldest", classes, jars, tmp_path).run(
+        "SpringRemedyTest", spring=True, file=settings, beside=known_keys()
+    )
+
+    assert run.count() > 0
+    assert run.failures() == {}
 
 
 def test_bouncy_castles_parameters_fail_a_test_only_for_gcm(outcomes):

@@ -21,9 +21,9 @@ class CertificatesTest {
 
   @Test
   void issuesWithCloudHsm() throws Exception {
-    var rsa = CmsSignatureTest.signer("SHA256withRSA", Application.privateKey("rsa"));
+    var rsa = HsmSigners.of("SHA256withRSA", Application.privateKey("rsa"));
     issueAndVerify(rsa, "rsa", "SunRsaSign");
-    var ec = CmsSignatureTest.signer("SHA256withECDSA", Application.privateKey("ec"));
+    var ec = HsmSigners.of("SHA256withECDSA", Application.privateKey("ec"));
     issueAndVerify(ec, "ec", "SunEC");
   }
 

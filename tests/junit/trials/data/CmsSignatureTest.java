@@ -1,15 +1,15 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PSSParameterSpec;
 import org.bouncycastle.cms.CMSProcessableByteArray;
 import org.bouncycastle.cms.CMSSignedData;
 import org.bouncycastle.cms.CMSSignedDataGenerator;
 import org.bouncycastle.cms.SignerInformation;
 import org.bouncycastle.cms.jcajce.JcaSignerInfoGeneratorBuilder;
 import org.bouncycastle.cms.jcajce.JcaSimpleSignerInfoVerifierBuilder;
-import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.operator.jcajce.JcaDigestCalculatorProviderBuilder;
@@ -18,11 +18,9 @@ import org.junit.jupiter.api.Test;
 /** Signs as the Javadoc of BouncyCastle's {@code CMSSignedDataGenerator} shows. */
 class CmsSignatureTest {
 
-  private static final BouncyCastleProvider BC = new BouncyCastleProvider();
-
   @Test
   void signsWithBouncyCastlesProvider() throws Exception {
-    var builder = new JcaContentSignerBuilder("SHA256withRSA").setProvider(BC);
+    var builder = new JcaContentSignerBuilder("SHA256withRSA").setProvider(Envelopes.BC);
     signAndVerify(builder.build(Application.privateKey("rsa")), "rsa");
   }
 
@@ -39,17 +37,22 @@ class CmsSignatureTest {
   }
 
   @Test
-  void signsWithCloudHsm() throws Exception {
-    signAndVerify(signer("SHA256withRSA", Application.privateKey("rsa")), "rsa");
-    signAndVerify(signer("SHA256withRSAandMGF1", Application.privateKey("rsa")), "rsa");
-    signAndVerify(signer("SHA256withECDSA", Application.privateKey("ec")), "ec");
+  void signsWithAnotherSaltAndNoProvider() throws Exception {
+    signAndVerify(withAnotherSalt().build(Application.privateKey("rsa")), "rsa");
   }
 
-  static ContentSigner signer(String algorithm, PrivateKey key) throws Exception {
-    return new JcaContentSignerBuilder(algorithm).setProvider("CloudHSM").build(key);
+  @Test
+  void signsWithAnotherSaltAndCloudHsm() throws Exception {
+    var builder = withAnotherSalt().setProvider("CloudHSM");
+    signAndVerify(builder.build(Application.privateKey("rsa")), "rsa");
   }
 
-  private static void signAndVerify(ContentSigner signer, String label) throws Exception {
+  private static JcaContentSignerBuilder withAnotherSalt() {
+    var pss = new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 20, 1);
+    return new JcaContentSignerBuilder("SHA256withRSAandMGF1", pss);
+  }
+
+  static void signAndVerify(ContentSigner signer, String label) throws Exception {
     X509Certificate certificate = Application.certificate(label);
     var digests = new JcaDigestCalculatorProviderBuilder().build();
     var generator = new CMSSignedDataGenerator();
@@ -59,7 +62,7 @@ class CmsSignatureTest {
     byte[] message = generator.generate(content, true).getEncoded();
 
     SignerInformation signed = new CMSSignedData(message).getSignerInfos().iterator().next();
-    var verifier = new JcaSimpleSignerInfoVerifierBuilder().setProvider(BC);
+    var verifier = new JcaSimpleSignerInfoVerifierBuilder().setProvider(Envelopes.BC);
     assertTrue(signed.verify(verifier.build(certificate.getPublicKey())));
     Application.assertHsmDid("sign", label);
   }

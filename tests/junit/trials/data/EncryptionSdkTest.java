@@ -35,15 +35,7 @@ class EncryptionSdkTest {
 
   @Test
   void encryptsWithRawKeyring() throws Exception {
-    var input =
-        CreateRawAesKeyringInput.builder()
-            .keyNamespace("CloudHSM")
-            .keyName("vault")
-            .wrappingAlg(AesWrappingAlg.ALG_AES256_GCM_IV12_TAG16)
-            .wrappingKey(ByteBuffer.wrap(Application.secretKey("aes").getEncoded()));
-    var config = MaterialProvidersConfig.builder().build();
-    var providers = MaterialProviders.builder().MaterialProvidersConfig(config).build();
-    IKeyring keyring = providers.CreateRawAesKeyring(input.build());
+    IKeyring keyring = rawKeyring(Application.secretKey("aes"));
 
     byte[] message = crypto.encryptData(keyring, CONTENT).getResult();
     assertArrayEquals(CONTENT, crypto.decryptData(keyring, message).getResult());
@@ -65,6 +57,18 @@ class EncryptionSdkTest {
       assertArrayEquals(CONTENT, open(masterKey, seal(sender)));
     }
     Application.assertHsmDid("decrypt", "rsa");
+  }
+
+  static IKeyring rawKeyring(SecretKey key) {
+    var input =
+        CreateRawAesKeyringInput.builder()
+            .keyNamespace("CloudHSM")
+            .keyName("vault")
+            .wrappingAlg(AesWrappingAlg.ALG_AES256_GCM_IV12_TAG16)
+            .wrappingKey(ByteBuffer.wrap(key.getEncoded()));
+    var config = MaterialProvidersConfig.builder().build();
+    var providers = MaterialProviders.builder().MaterialProvidersConfig(config).build();
+    return providers.CreateRawAesKeyring(input.build());
   }
 
   private byte[] seal(JceMasterKey key) {

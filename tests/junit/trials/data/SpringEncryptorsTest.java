@@ -2,8 +2,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import java.security.KeyPair;
-import javax.crypto.SecretKey;
-import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.springframework.core.io.FileSystemResource;
 import org.springframework.core.io.Resource;
@@ -12,10 +10,7 @@ import org.springframework.security.crypto.encrypt.AesCbcBytesEncryptor;
 import org.springframework.security.crypto.encrypt.AesGcmBytesEncryptor;
 import org.springframework.security.crypto.encrypt.BytesEncryptor;
 import org.springframework.security.crypto.encrypt.KeyStoreKeyFactory;
-import org.springframework.security.crypto.encrypt.RsaAlgorithm;
-import org.springframework.security.crypto.encrypt.RsaRawEncryptor;
 import org.springframework.security.crypto.encrypt.RsaSecretEncryptor;
-import org.springframework.security.crypto.keygen.KeyGenerators;
 
 /** Encrypts as the Javadoc of {@code org.springframework.security.crypto.encrypt} shows. */
 class SpringEncryptorsTest {
@@ -43,43 +38,9 @@ class SpringEncryptorsTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void encryptsWithDataKey() throws Exception {
-    KeyPair pair = pair();
-    var rsa = new RsaRawEncryptor(pair, RsaAlgorithm.OAEP);
-
-    // Once: make a data key, and store it in encrypted form.
-    byte[] secret = KeyGenerators.secureRandom(32).generateKey();
-    byte[] stored = rsa.encrypt(secret);
-
-    // At each start: let the HSM decrypt it.
-    SecretKey dataKey = new SecretKeySpec(rsa.decrypt(stored), "AES");
-    BytesEncryptor encryptor = AesGcmBytesEncryptor.withSecretKey(dataKey).build();
-
-    SecretKey original = new SecretKeySpec(secret, "AES");
-    assertOpens(encryptor, AesGcmBytesEncryptor.withSecretKey(original).build());
-    assertOpens(
-        AesCbcBytesEncryptor.withSecretKey(dataKey).build(),
-        AesCbcBytesEncryptor.withSecretKey(original).build());
-    var gcm = AesBytesEncryptor.CipherAlgorithm.GCM;
-    assertOpens(
-        new AesBytesEncryptor(dataKey, null, gcm), new AesBytesEncryptor(original, null, gcm));
-    Application.assertHsmDid("decrypt", "rsa");
-  }
-
-  @Test
   void decryptsWithRsa() throws Exception {
     KeyPair pair = pair();
     assertOpens(new RsaSecretEncryptor(pair.getPublic()), new RsaSecretEncryptor(pair));
-    Application.assertHsmDid("decrypt", "rsa");
-  }
-
-  @Test
-  void decryptsWithOaep() throws Exception {
-    KeyPair pair = new KeyStoreKeyFactory(file, password, "CloudHSM").getKeyPair("rsa");
-    var encryptor = new RsaSecretEncryptor(pair, RsaAlgorithm.OAEP);
-
-    assertOpens(new RsaSecretEncryptor(pair.getPublic(), RsaAlgorithm.OAEP), encryptor);
     Application.assertHsmDid("decrypt", "rsa");
   }
 

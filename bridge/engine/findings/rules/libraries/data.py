@@ -8,7 +8,14 @@ REMEDIES = (
     LibraryRemedy(
         ("org.bouncycastle.operator.jcajce.JcaContentSignerBuilder",),
         NO_PROVIDER,
-        'Call `setProvider("CloudHSM")` on BouncyCastle\'s `JcaContentSignerBuilder`',
+        'Call `setProvider("CloudHSM")` on BouncyCastle\'s `JcaContentSignerBuilder`, as `HsmSigners` does',
+        "bouncycastle-signers",
+    ),
+    LibraryRemedy(
+        ("org.bouncycastle.operator.jcajce.JcaContentSignerBuilder",),
+        ("algorithm-parameters",),
+        "For PSS with a salt length of your own, give BouncyCastle's `JcaContentSignerBuilder` no provider, and do not "
+        "register BouncyCastle's provider before CloudHSM",
         "bouncycastle-signers",
     ),
     LibraryRemedy(
@@ -20,40 +27,52 @@ REMEDIES = (
     LibraryRemedy(
         ("org.bouncycastle.operator.jcajce.JceAsymmetricKeyUnwrapper",),
         ("fips-pkcs1-encryption",),
-        "Have the sender give BouncyCastle's `JceKeyTransRecipientInfoGenerator` the identifier of OAEP",
+        "Have the sender choose OAEP. With BouncyCastle, it can use `OaepRecipientInfo`",
         "cms-senders",
     ),
     LibraryRemedy(
         ("org.bouncycastle.operator.jcajce.JceAsymmetricKeyUnwrapper",),
         LEAKED_KEYS,
-        "In BouncyCastle's CMS, override the recipient's `extractSecretKey`: keep the key that it returns, and call "
-        "`destroy` on it after you have read the content",
+        "Use `DecryptingRecipient` in place of BouncyCastle's recipient, and do not give it the provider CloudHSM",
         "cms-recipients",
     ),
     LibraryRemedy(
         ("org.bouncycastle.cms.RecipientInformation",),
         ("algorithm-parameters", "names-by-oid", "too-much-data"),
-        "BouncyCastle's CMS falls back by itself for AES-CBC. For AES-GCM, override the recipient's "
-        "`extractSecretKey` to decrypt the message's key, and give `setContentProvider` a software provider",
+        "BouncyCastle's CMS falls back by itself for AES-CBC. For AES-GCM, use `DecryptingRecipient`, and give it "
+        "BouncyCastle's provider",
         "cms-with-gcm",
     ),
     LibraryRemedy(
         ("org.springframework.security.crypto.encrypt.Aes",),
         NO_BYTES,
-        "Give Spring's encryptor a data key, and store that key encrypted with an RSA pair of the HSM",
+        "Give Spring's encryptor a data key in software, and use `DataKeys` to store that key encrypted by the HSM",
         "spring-aes-encryptors",
     ),
     LibraryRemedy(
         ("org.springframework.security.crypto.encrypt.Rsa",),
         ("fips-pkcs1-encryption", "short-names"),
-        "Give Spring's encryptor `RsaAlgorithm.OAEP`, also wherever the data are encrypted",
+        "Use `OaepEncryptors`, which gives Spring's encryptor `RsaAlgorithm.OAEP` and GCM, also wherever the data are "
+        "encrypted. Encrypt stored data again before the key moves into the HSM",
         "spring-rsa-encryptors",
     ),
     LibraryRemedy(
         ("com.amazonaws.encryptionsdk.",),
         ("gcm-iv-not-read",),
-        "The AWS Encryption SDK stores its own IV, so it cannot use an AES key of the HSM. Give `JceMasterKey` an RSA "
-        "pair, and `RSA/ECB/OAEPWithSHA-256AndMGF1Padding`",
+        "The AWS Encryption SDK stores its own IV. Use `HsmMasterKey` in place of `JceMasterKey`: it stores the HSM's",
         "aws-encryption-sdk",
+    ),
+    LibraryRemedy(
+        ("software.amazon.encryption.s3.",),
+        ("gcm-iv-not-read",),
+        "The S3 Encryption Client stores its own IV. Give it the keyring `HsmAesKeyring`, which stores the HSM's",
+        "s3-encryption-client-with-aes",
+    ),
+    LibraryRemedy(
+        ("software.amazon.encryption.s3.materials.RsaKeyring",),
+        ("unsupported-key",),
+        "The S3 Encryption Client unwraps a value that is no AES key. Give it the keyring `HsmRsaKeyring`, which "
+        "decrypts that value",
+        "s3-encryption-client-with-rsa",
     ),
 )

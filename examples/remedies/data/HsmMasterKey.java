@@ -1,0 +1,85 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.amazonaws.encryptionsdk.CryptoAlgorithm;
+import com.amazonaws.encryptionsdk.DataKey;
+import com.amazonaws.encryptionsdk.exception.AwsCryptoException;
+import com.amazonaws.encryptionsdk.internal.EncryptionContextSerializer;
+import com.amazonaws.encryptionsdk.internal.JceKeyCipher;
+import com.amazonaws.encryptionsdk.jce.JceMasterKey;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.Map;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Replaces a {@code JceMasterKey} or a raw keyring of the AWS Encryption SDK for an AES key of the
+ * HSM. It stores the IV that the HSM has used, in their format. Threads can share it.
+ *
+ * <pre>{@code
+ * crypto.encryptData(new HsmMasterKey(key, "acme", "invoices"), plaintext, context);
+ * }</pre>
+ *
+ * <p>It is no keyring, so combine it with other keys through {@code MultipleProviderFactory}. It
+ * uses two classes that the SDK calls internal.
+ */
+public final class HsmMasterKey extends JceMasterKey {
+  private static final int IV_BYTES = 12;
+  private static final int TAG_BITS = 128;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final SecretKey key;
+
+  /** Messages store the two names, which a raw keyring calls its namespace and its name. */
+  public HsmMasterKey(SecretKey key, String providerId, String keyId) {
+    super(providerId, keyId, JceKeyCipher.aesGcm(key));
+    this.key = key;
+  }
+
+  @Override
+  public DataKey<JceMasterKey> generateDataKey(
+      CryptoAlgorithm algorithm, Map<String, String> context) {
+    byte[] bytes = new byte[algorithm.getDataKeyLength()];
+    RANDOM.nextBytes(bytes);
+    return encrypt(new SecretKeySpec(bytes, algorithm.getDataKeyAlgo()), context);
+  }
+
+  @Override
+  public DataKey<JceMasterKey> encryptDataKey(
+      CryptoAlgorithm algorithm, Map<String, String> context, DataKey<?> dataKey) {
+    SecretKey secret = dataKey.getKey();
+    if (!"RAW".equals(secret.getFormat())
+        || !algorithm.getDataKeyAlgo().equalsIgnoreCase(secret.getAlgorithm())) {
+      throw new IllegalArgumentException("The data key is no raw key for " + algorithm);
+    }
+    return encrypt(secret, context);
+  }
+
+  private DataKey<JceMasterKey> encrypt(SecretKey dataKey, Map<String, String> context) {
+    // The HSM ignores this IV, but any other provider would use it.
+    byte[] offered = new byte[IV_BYTES];
+    RANDOM.nextBytes(offered);
+
+    try {
+      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
+      cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, offered));
+      cipher.updateAAD(EncryptionContextSerializer.serialize(context));
+      byte[] sealed = cipher.doFinal(dataKey.getEncoded());
+      return new DataKey<>(dataKey, sealed, providerInformation(cipher.getIV()), this);
+    } catch (GeneralSecurityException e) {
+      throw new AwsCryptoException(e);
+    }
+  }
+
+  private byte[] providerInformation(byte[] iv) {
+    if (iv.length != IV_BYTES) {
+      throw new AwsCryptoException("The HSM's IV has " + iv.length + " bytes, not 12");
+    }
+    byte[] name = getKeyId().getBytes(UTF_8);
+    ByteBuffer information = ByteBuffer.allocate(name.length + 2 * Integer.BYTES + IV_BYTES);
+    return information.put(name).putInt(TAG_BITS).putInt(IV_BYTES).put(iv).array();
+  }
+}

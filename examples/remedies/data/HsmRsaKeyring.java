@@ -1,0 +1,151 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.security.spec.MGF1ParameterSpec;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import javax.crypto.Cipher;
+import javax.crypto.spec.OAEPParameterSpec;
+import javax.crypto.spec.PSource;
+import software.amazon.encryption.s3.algorithms.AlgorithmSuite;
+import software.amazon.encryption.s3.materials.DataKeyStrategy;
+import software.amazon.encryption.s3.materials.DecryptDataKeyStrategy;
+import software.amazon.encryption.s3.materials.DecryptionMaterials;
+import software.amazon.encryption.s3.materials.EncryptDataKeyStrategy;
+import software.amazon.encryption.s3.materials.EncryptionMaterials;
+import software.amazon.encryption.s3.materials.GenerateDataKeyStrategy;
+import software.amazon.encryption.s3.materials.PartialRsaKeyPair;
+import software.amazon.encryption.s3.materials.RawKeyring;
+
+/**
+ * Replaces {@code rsaKeyPair} and {@code RsaKeyring} of the S3 Encryption Client for a private key
+ * of the HSM. It has their format, but decrypts where they unwrap. Threads can share it.
+ *
+ * <pre>{@code
+ * Keyring keyring = HsmRsaKeyring.builder().wrappingKeyPair(new PartialRsaKeyPair(pair)).build();
+ * S3Client s3 = S3EncryptionClient.builderV4().keyring(keyring).build();
+ * }</pre>
+ *
+ * <p>It reads no legacy wrapping algorithm, and additional keys must be in the HSM too. The client
+ * allows a custom suffix for a new instruction file only with its own {@code RsaKeyring}.
+ */
+public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
+  private static final OAEPParameterSpec OAEP =
+      new OAEPParameterSpec("SHA-1", "MGF1", MGF1ParameterSpec.SHA1, PSource.PSpecified.DEFAULT);
+  private static final Set<Integer> AES_KEY_BYTES = Set.of(16, 24, 32);
+
+  private final PartialRsaKeyPair ownKey;
+  private final DataKeyStrategy strategy = new Strategy();
+
+  private HsmRsaKeyring(Builder builder) {
+    super(builder);
+    ownKey = Objects.requireNonNull(builder.key, "wrappingKeyPair");
+  }
+
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** Has the options of the client's own builder. */
+  public static final class Builder
+      extends RawKeyring.Builder<HsmRsaKeyring, Builder, PartialRsaKeyPair> {
+    private PartialRsaKeyPair key;
+
+    private Builder() {}
+
+    public Builder wrappingKeyPair(PartialRsaKeyPair key) {
+      this.key = key;
+      return this;
+    }
+
+    @Override
+    protected Builder builder() {
+      return this;
+    }
+
+    @Override
+    public HsmRsaKeyring build() {
+      return new HsmRsaKeyring(this);
+    }
+  }
+
+  @Override
+  protected GenerateDataKeyStrategy generateDataKeyStrategy() {
+    return strategy;
+  }
+
+  @Override
+  protected EncryptDataKeyStrategy encryptDataKeyStrategy() {
+    return strategy;
+  }
+
+  @Override
+  protected Map<String, DecryptDataKeyStrategy> decryptDataKeyStrategies() {
+    return Map.of(strategy.keyProviderInfo(), strategy);
+  }
+
+  /** Returns the name that binds a data key to the content's algorithm. A range has the same. */
+  private static byte[] nameOf(AlgorithmSuite suite) {
+    return (suite.isCommitting() ? "115" : "AES/GCM/NoPadding").getBytes(UTF_8);
+  }
+
+  private final class Strategy extends DataKeyStrategy {
+    @Override
+    public String keyProviderInfo() {
+      return "RSA-OAEP-SHA1";
+    }
+
+    @Override
+    public boolean isLegacy() {
+      return false;
+    }
+
+    @Override
+    public EncryptionMaterials modifyMaterials(EncryptionMaterials materials) {
+      return modifyMaterialsForRawKeyring(materials);
+    }
+
+    @Override
+    public EncryptionMaterials generateDataKey(EncryptionMaterials materials) {
+      return defaultGenerateDataKey(materials);
+    }
+
+    @Override
+    public byte[] encryptDataKey(SecureRandom random, EncryptionMaterials materials)
+        throws GeneralSecurityException {
+      byte[] dataKey = materials.plaintextDataKey();
+      byte[] name = nameOf(materials.algorithmSuite());
+      ByteBuffer plain = ByteBuffer.allocate(1 + dataKey.length + name.length);
+      plain.put((byte) dataKey.length).put(dataKey).put(name);
+
+      // A certificate's key needs no HSM, so the JDK chooses the provider.
+      Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding");
+      cipher.init(Cipher.ENCRYPT_MODE, ownKey.getPublicKey(), OAEP, random);
+      return cipher.doFinal(plain.array());
+    }
+
+    @Override
+    public byte[] decryptDataKey(DecryptionMaterials materials, byte[] stored)
+        throws GeneralSecurityException {
+      PartialRsaKeyPair pair = findKeyMaterialForDecryption(materials, ownKey);
+      Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding", "CloudHSM");
+      cipher.init(Cipher.DECRYPT_MODE, pair.getPrivateKey(), OAEP);
+      byte[] plain = cipher.doFinal(stored);
+
+      byte[] name = nameOf(materials.algorithmSuite());
+      int length = plain.length == 0 ? 0 : plain[0];
+      int end = 1 + length;
+      if (!AES_KEY_BYTES.contains(length)
+          || plain.length < end + name.length
+          || !MessageDigest.isEqual(name, Arrays.copyOfRange(plain, end, end + name.length))) {
+        throw new GeneralSecurityException("This is no data key for the object's algorithm");
+      }
+      return Arrays.copyOfRange(plain, 1, end);
+    }
+  }
+}
