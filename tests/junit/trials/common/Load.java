@@ -3,8 +3,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import java.security.Key;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -33,7 +36,7 @@ final class Load {
           });
     }
 
-    int before = sessionKeys();
+    Set<Key> before = sessionKeys();
     ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     try {
       for (Future<Void> result : threads.invokeAll(calls)) {
@@ -42,14 +45,18 @@ final class Load {
     } finally {
       threads.shutdown();
     }
-    assertEquals(before, sessionKeys(), "session keys in the HSM");
+
+    // Not the counts: a garbage collection may meanwhile free keys of earlier tests.
+    Set<Key> left = sessionKeys();
+    left.removeAll(before);
+    assertEquals(0, left.size(), "new session keys in the HSM");
   }
 
-  private static int sessionKeys() throws Exception {
+  private static Set<Key> sessionKeys() throws Exception {
     var keys = KeyStoreWithAttributes.getInstance("CloudHSM", Application.HSM);
     keys.load(null, null);
     var attributes = new KeyAttributesMap();
     attributes.put(KeyAttribute.TOKEN, false);
-    return keys.getKeys(attributes).size();
+    return new HashSet<>(keys.getKeys(attributes));
   }
 }
