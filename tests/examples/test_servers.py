@@ -6,18 +6,22 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm.jdk import release
+from bridge.production.collection import collect
+from bridge.production.report import report_of
 from support.docs.pages import Block, block
 from support.examples.findings import objections
 from support.examples.projects import tomcat
 from support.examples.terminal import KEYSTORE_PASSWORD, Terminal, terminal_for
 from support.jdk_choice import jdks
-from support.needs import needs
+from support.needs import needs, tomcat_native
+from support.paths import ROOT
 
 pytestmark = needs("curl", "mvn")
 TLS12 = "--tls-max 1.2"
 TLS13 = "--tlsv1.3"
 SPRING_READY = r"Tomcat started on port (\d+) \(https\)"
 TOMCAT_READY = r'Starting ProtocolHandler \["https-\S+-(\d+)"\]'
+JSSE = 'sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"'
 
 
 def at_port(curl: Block, port: str, options: str = "") -> str:
@@ -76,3 +80,69 @@ def test_tomcat_serves_tls(version, settings, pristine_home, tmp_path):
 
         assert KEYSTORE_PASSWORD not in (terminal.folder / "server.log").read_text()
         assert objections(terminal.home) == {}
+
+
+def with_openssl(folder: Path) -> dict[str, str]:
+    """Return the variables with which any JDK finds Tomcat Native, and OpenSSL under the names that Tomcat asks for."""
+    for name in "libssl.so", "libcrypto.so":
+        (folder / name).symlink_to(tomcat_native() / f"{name}.3")
+    return {"LD_LIBRARY_PATH": f"{folder}:{tomcat_native()}"}
+
+
+def replace_in(file: Path, old: str, new: str) -> None:
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new))
+
+
+@pytest.mark.soak
+@needs("libtcnative", "jdk24+")
+@pytest.mark.parametrize(("version", "listener"), [("9.0.98", "Apr"), ("11.0.24", "OpenSSL")], ids=["native", "ffm"])
+def test_tomcat_with_openssl_starts_only_with_the_examples_attribute(version, listener, pristine_home, tmp_path):
+    with terminal_for(pristine_home, tmp_path, "tomcat") as terminal:
+        installed = str(tomcat(version, tmp_path, terminal.environment))
+        variables = {"CATALINA_HOME": installed, "HTTPS_PORT": "0", "JAVA_HOME": str(jdks()[-1])}
+        variables |= with_openssl(tmp_path)
+        terminal.types(block("tomcat-key").text)
+        settings = terminal.folder / "conf/server.xml"
+        element = f'<Listener className="org.apache.catalina.core.{listener}LifecycleListener"/>'
+        replace_in(settings, "<Service ", f"{element}<Service ")
+
+        with terminal.serves(block("tomcat-run").text, TOMCAT_READY, **variables) as ready:
+            block("tomcat-answer").assert_shows(terminal.types(at_port(block("tomcat-call"), ready[1])))
+
+        replace_in(settings, JSSE, "")
+        with terminal.serves(block("tomcat-run").text, "Server startup in", **variables) as ended:
+            assert "Failed to initialize component [Connector" in ended.string
+            assert "OpenSSLContext.addCertificate" in ended.string
+
+        notes = {note["row"]: note for note in report_of(collect(terminal.home))["notes"]}
+        assert JSSE in notes["null-encoding"]["remedy"]
+
+
+@pytest.mark.soak
+@needs("libtcnative")
+def test_spring_boot_3_with_tomcat_native_starts_only_with_the_bean(pristine_home, tmp_path, tmp_path_factory):
+    run = block("tls-server-run").text
+    variables = with_openssl(tmp_path)
+    bean = """
+      @org.springframework.context.annotation.Bean
+      @org.springframework.context.annotation.Profile("jsse")
+      org.springframework.boot.web.embedded.tomcat.TomcatConnectorCustomizer jsse() {
+        return TomcatJsse::configure;
+      }
+    """
+
+    with terminal_for(pristine_home, tmp_path, "tls-server") as terminal:
+        terminal.types(block("tls-server-key").text)
+        replace_in(terminal.folder / "pom.xml", "4.0.7", "3.2.12")
+        replace_in(terminal.folder / "pom.xml", "starter-webmvc", "starter-web")
+        package = terminal.folder / "src/main/java/com/example/tls"
+        remedy = (ROOT / "examples/remedies/tls/TomcatJsse.java").read_text()
+        (package / "TomcatJsse.java").write_text(f"package com.example.tls;\n{remedy}")
+        replace_in(package / "TlsServer.java", "class TlsServer {", f"class TlsServer {{{bean}")
+        terminal.builds(block("tls-server-build").text, tmp_path_factory)
+
+        with terminal.serves(run, SPRING_READY, SERVER_PORT="0", SPRING_PROFILES_ACTIVE="jsse", **variables) as ready:
+            block("tls-server-answer").assert_shows(terminal.types(at_port(block("tls-server-call"), ready[1])))
+        with terminal.serves(run, r"OpenSSLContext\.addCertificate", SERVER_PORT="0", **variables) as failure:
+            assert "Tomcat started" not in failure.string

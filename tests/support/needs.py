@@ -54,6 +54,11 @@ def find_chromium() -> str | None:
     return next(filter(None, paths), None)
 
 
+def tomcat_native() -> Path | None:
+    """Return the folder of Tomcat's native library. Only Debian's own JDK looks there by itself."""
+    return next((file.parent for file in Path("/usr/lib").glob("*/libtcnative-1.so")), None)
+
+
 def _has_go() -> bool:
     """Return whether Go is there, and is or can fetch the release that the example names."""
     go = shutil.which("go", path=SEARCH_PATH)
@@ -156,6 +161,7 @@ PROGRAMS = {
     "jq": Program("jq"),
     "libasan": Program("gcc", _has_sanitizers),
     "libp11": Program("libengine-pkcs11-openssl", _has_libp11),
+    "libtcnative": Program("libtcnative-1", lambda: tomcat_native() is not None),
     "modutil": Program("libnss3-tools"),
     "mvn": Program("maven"),
     "netavark": Program("netavark", Path("/usr/lib/podman/netavark").exists),

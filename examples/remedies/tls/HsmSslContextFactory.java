@@ -4,12 +4,18 @@ import java.util.Collections;
 import javax.net.ssl.KeyManager;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
-/** Lets Jetty choose from a copy of the certificates, which each start and reload makes anew. */
-class HsmSslContextFactory extends SslContextFactory.Server {
+/**
+ * Replaces Jetty's {@code SslContextFactory.Server}, which searches the HSM in each handshake.
+ *
+ * <p>Jetty chooses from a copy of the certificates, which each start and reload makes anew. Once it
+ * has started, {@link #getKeyStore} returns that copy, which has no keys.
+ */
+public class HsmSslContextFactory extends SslContextFactory.Server {
   private volatile KeyStore certificates;
 
   @Override
   protected KeyManager[] getKeyManagers(KeyStore keys) throws Exception {
+    // Labels in the HSM are case-sensitive, and the JDK's other keystores are not.
     KeyStore copy = KeyStore.getInstance("CaseExactJKS");
     copy.load(null, null);
     for (String alias : Collections.list(keys.aliases())) {
@@ -24,6 +30,8 @@ class HsmSslContextFactory extends SslContextFactory.Server {
 
   @Override
   public KeyStore getKeyStore() {
-    return isStarted() ? certificates : super.getKeyStore();
+    // Jetty's method waits for a reload that is under way, and throws after one that has failed.
+    KeyStore keys = super.getKeyStore();
+    return isStarted() ? certificates : keys;
   }
 }

@@ -2,8 +2,10 @@
 <!-- Tomcat 9 and newer. ${…} comes from the environment, see bin/setenv.sh. -->
 <Server port="-1">
   <Service name="Catalina">
+    <!-- Use the JDK's TLS even if Tomcat has OpenSSL, which needs the key's bytes. -->
     <Connector port="${HTTPS_PORT:-8443}" address="127.0.0.1" protocol="org.apache.coyote.http11.Http11NioProtocol"
-               SSLEnabled="true" scheme="https" secure="true">
+               SSLEnabled="true" scheme="https" secure="true"
+               sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation">
       <SSLHostConfig protocols="TLSv1.2+TLSv1.3">
         <!-- The private key is in the HSM, under the alias as its label; the file holds the certificate only. -->
         <Certificate certificateKeystoreType="CLOUDHSM"

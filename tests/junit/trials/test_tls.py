@@ -10,8 +10,8 @@ from support.needs import needs
 pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tls"
-NO_BORINGSSL = ("-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true",)
-PREFERRED = ("-Djava.security.properties={remedies}/preferred.security",)
+# Neither option touches what the other does, so their remedies share a JVM.
+OPTIONS = ("-Djava.security.properties={remedies}/preferred.security", "@{remedies}/grpc.options")
 BOTH_ENDS = "TLS server and client"
 KEY_MANAGER = ("JDK key manager", "")
 JDK_CLIENT = ("JDK HttpClient", "")
@@ -31,12 +31,22 @@ def with_ec_key(library: tuple[str, str], use: str, test: str) -> Trial:
         "provider-by-key-ec",
         f"PreferredProviderTest.{test}",
         "tls-with-an-ec-key",
-        PREFERRED,
+        OPTIONS,
     )
 
 
 TRIALS = (
     Trial(*TOMCAT, "TLS server", "TomcatTest.serves", section="tomcat"),
+    Trial(
+        *TOMCAT,
+        "TLS server with Tomcat Native",
+        "TomcatTest.servesWithNativeLibrary",
+        Result.FAILS,
+        "null-encoding",
+        "TomcatNativeRemedyTest.keepsItsSettings",
+        "tomcat",
+        message='sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"',
+    ),
     with_ec_key(TOMCAT, "TLS server, EC key", "tomcat"),
     Trial(*JETTY, "TLS server, a few handshakes", "JettyTest.serves"),
     with_ec_key(JETTY, "TLS server, EC key", "jetty"),
@@ -46,7 +56,7 @@ TRIALS = (
         "JettyTest.servesMany",
         Result.FAILS,
         "search-for-each-operation",
-        "JettyTest.servesManyWithCopy",
+        "JettyRemedyTest.bearsLoad",
         "jetty",
     ),
     Trial(*APACHE, "TLS client", "ApacheClientTest.showsCertificate"),
@@ -59,7 +69,7 @@ TRIALS = (
         "JdkClientTest.loadsNoFile",
         Result.FAILS,
         "key-without-chain",
-        "JdkClientTest.loadsFile",
+        "KeyStoreRemedyTest.servesAndCalls",
         "tls-without-a-keystore-file",
     ),
     Trial(
@@ -68,7 +78,7 @@ TRIALS = (
         "JdkClientTest.callsOftenWithPkix",
         Result.FAILS,
         "search-for-each-operation",
-        "JdkClientTest.callsOftenWithSunX509",
+        "KeyStoreRemedyTest.pkixBearsLoad",
         "the-pkix-key-manager",
     ),
     Trial(
@@ -77,7 +87,7 @@ TRIALS = (
         "NettyTest.takesKeyManagers",
         Result.FAILS,
         "null-encoding",
-        "NettyTest.takesKeyManagersWithJdk",
+        "NettyRemedyTest.servesAndCalls",
         "netty",
     ),
     Trial(*NETTY, f"{BOTH_ENDS}: BoringSSL, RSA `PrivateKey`", "NettyTest.takesRsaKey"),
@@ -89,7 +99,7 @@ TRIALS = (
         "NettyTest.takesKeyWithJdk",
         Result.FAILS,
         "key-in-other-provider",
-        "NettyTest.takesKeyManagersWithJdk",
+        "NettyRemedyTest.servesAndCalls",
         "netty",
     ),
     Trial(
@@ -100,7 +110,7 @@ TRIALS = (
         "null-encoding",
         "GrpcWithoutBoringSslTest.takesCredentials",
         "grpc",
-        NO_BORINGSSL,
+        OPTIONS,
     ),
     Trial(
         *GRPC,
@@ -108,19 +118,26 @@ TRIALS = (
         "GrpcTest.takesContexts",
         Result.FAILS,
         "null-encoding",
-        "GrpcTest.takesContextsWithJdk",
+        "GrpcRemedyTest.servesAndCalls",
         "grpc",
     ),
     with_ec_key(GRPC, f"{BOTH_ENDS}: the JDK's TLS, EC key", "grpcWithJdk"),
 )
 
 
-@pytest.mark.parametrize("trial", TRIALS, ids=str)
+def case(value: Trial | str):
+    """Return a trial or a class as a parameter, with what it needs."""
+    return pytest.param(value, id=str(value), marks=[needs("libtcnative")] if "Native" in str(value) else [])
+
+
+@pytest.mark.parametrize("trial", list(map(case, TRIALS)))
 def test_the_use_ends_as_the_table_says(trial, outcomes):
     check_trial(trial, outcomes)
 
 
-@pytest.mark.parametrize("name", comparisons_in(FOLDER))
+@pytest.mark.parametrize(
+    "name", list(map(case, [*comparisons_in(FOLDER), "PreferredProviderTest", "GrpcWithoutBoringSslTest"]))
+)
 def test_a_remedy_changes_only_where_the_key_is(name, outcomes):
     check_comparison(name, outcomes)
 
@@ -132,34 +149,12 @@ def test_both_the_server_and_the_client_fail(trial, outcomes):
     assert "Multiple Failures (2 failures)" in outcomes[trial.usual].trace
 
 
-@pytest.mark.parametrize(
-    "test", ["leavesSoftwareKeysToTheJdk", "leavesCertificatesToTheJdk", "signsOnceForEachHandshake"]
-)
-def test_preferring_cloudhsm_moves_no_other_work_into_the_hsm(test, outcomes):
-    assert outcomes[f"PreferredProviderTest.{test}"].trace == ""
+def test_tomcats_note_names_the_remedy_although_the_test_has_no_openssl(outcomes):
+    """Production may have Tomcat Native where the tests do not."""
+    remedy = outcomes["TomcatTest.serves"].findings()["null-encoding"]["remedy"]
 
-
-def test_tomcats_note_says_that_it_is_harmless(outcomes):
-    assert "Tomcat works without them" in outcomes["TomcatTest.serves"].findings()["null-encoding"]["remedy"]
-
-
-@pytest.mark.parametrize("test", ["admitsOnlyPartner", "admitsOnlyPartnerWithCopy"])
-def test_jetty_admits_the_partner_and_no_stranger_with_and_without_the_remedy(test, outcomes):
-    assert outcomes[f"JettyTest.{test}"].trace == ""
-
-
-def test_a_program_can_still_pass_jettys_keystore_on_as_its_trust_store(outcomes):
-    """With null there, Jetty would trust the JVM's default CAs."""
-    assert outcomes["JettyTest.keepsKeyStoreUntilStart"].trace == ""
-
-
-def test_jetty_admits_only_the_stranger_with_a_context_that_has_no_trust_managers(outcomes):
-    assert outcomes["JettyTest.contextReplacesTrustStore"].trace == ""
-
-
-@pytest.mark.parametrize("test", ["choosesByAlias", "choosesByHostName"])
-def test_jetty_still_chooses_its_certificate_with_the_remedy(test, outcomes):
-    assert outcomes[f"JettyTest.{test}"].trace == ""
+    assert "Tomcat works without them" in remedy
+    assert "JSSEImplementation" in remedy
 
 
 def test_the_page_quotes_real_messages(outcomes):
@@ -183,10 +178,6 @@ def test_both_ends_print_their_errors_for_a_client_without_a_keystore_file(outco
     assert alert_of_jdk_17.is_in(trace) or alert_of_jdk_25.is_in(trace), trace
 
 
-def test_the_keystore_file_helps_both_ends(outcomes):
-    assert outcomes["JdkClientTest.bothEndsLoadFile"].trace == ""
-
-
 def test_the_page_for_trouble_quotes_the_errors_of_netty_and_grpc(outcomes):
     netty = outcomes["NettyTest.takesKeyManagers"].trace
     netty_with_key = outcomes["NettyTest.takesKeyWithJdk"].trace
@@ -202,6 +193,5 @@ def test_the_page_for_trouble_quotes_the_errors_of_netty_and_grpc(outcomes):
         quoted("does not support encoding").assert_in(trace)
 
 
-def test_the_jdk_chooses_among_several_pairs_unless_its_keystore_has_only_one(outcomes):
+def test_the_jdk_chooses_among_several_pairs(outcomes):
     assert "expected: <TLSv1.3 CN=" in outcomes["JdkClientTest.hasSeveralPairs"].trace
-    assert outcomes["JdkClientTest.choosesOnePair"].trace == ""

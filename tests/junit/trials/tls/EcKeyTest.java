@@ -19,7 +19,7 @@ class EcKeyTest {
   @Test
   void jetty() throws Exception {
     Handshake.tryWith("ec", JettyTest::serveOnce);
-    Handshake.tryWith("ec", JettyTest::serveOnceWithCopy);
+    Handshake.tryWith("ec", handshake -> JettyTest.serve(handshake, new HsmSslContextFactory(), 1));
   }
 
   @Test
@@ -39,14 +39,14 @@ class EcKeyTest {
 
   @Test
   void nettyWithJdk() throws Exception {
-    Handshake.tryWith("ec", NettyTest::serveWithJdk);
-    Handshake.tryWith("ec", NettyTest::callWithJdk);
+    Handshake.tryWith("ec", NettyRemedyTest::serve);
+    Handshake.tryWith("ec", NettyRemedyTest::call);
   }
 
   @Test
   void grpcWithJdk() throws Exception {
-    Handshake.tryWith("ec", GrpcTest::serveWithJdk);
-    Handshake.tryWith("ec", GrpcTest::callWithJdk);
+    Handshake.tryWith("ec", GrpcRemedyTest::serve);
+    Handshake.tryWith("ec", GrpcRemedyTest::call);
   }
 
   /** TLS 1.3 has another hash for each curve, and so asks for another Signature. */

@@ -57,14 +57,39 @@ final class GrpcPeer {
     return connect(NettySslContextServerCredentials.create(context), client).byServer();
   }
 
-  private static Seen connect(ServerCredentials ofServer, ChannelCredentials ofClient)
-      throws Exception {
+  static <T> T whileServing(ServerCredentials credentials, Clients<T> clients) throws Exception {
     var service = ServerServiceDefinition.builder("Tls").addMethod(DESCRIBE, GrpcPeer::describe);
     Server server =
-        NettyServerBuilder.forAddress(Peer.ANY_PORT, ofServer).addService(service.build()).build();
-    int port = server.start().getPort();
-    ManagedChannel channel = Grpc.newChannelBuilderForAddress(Peer.HOST, port, ofClient).build();
+        NettyServerBuilder.forAddress(Peer.ANY_PORT, credentials)
+            .addService(service.build())
+            .build();
 
+    try {
+      return clients.call(server.start().getPort());
+    } finally {
+      server.shutdownNow().awaitTermination(Peer.PATIENCE_SECONDS, SECONDS);
+    }
+  }
+
+  /** Returns a client that only opens a connection. */
+  static Conduct.Client connecting(ChannelCredentials credentials) {
+    return port -> {
+      ManagedChannel channel = channelTo(port, credentials);
+      channel.getState(true);
+      return channel::shutdownNow;
+    };
+  }
+
+  private static Seen connect(ServerCredentials ofServer, ChannelCredentials ofClient)
+      throws Exception {
+    return whileServing(ofServer, port -> ask(channelTo(port, ofClient)));
+  }
+
+  private static ManagedChannel channelTo(int port, ChannelCredentials credentials) {
+    return Grpc.newChannelBuilderForAddress(Peer.HOST, port, credentials).build();
+  }
+
+  private static Seen ask(ManagedChannel channel) throws Exception {
     try {
       var options = CallOptions.DEFAULT.withDeadlineAfter(Peer.PATIENCE_SECONDS, SECONDS);
       ClientCall<String, String> call = channel.newCall(DESCRIBE, options);
@@ -73,7 +98,6 @@ final class GrpcPeer {
       return new Seen(Peer.describe(session), answer);
     } finally {
       channel.shutdownNow().awaitTermination(Peer.PATIENCE_SECONDS, SECONDS);
-      server.shutdownNow().awaitTermination(Peer.PATIENCE_SECONDS, SECONDS);
     }
   }
 

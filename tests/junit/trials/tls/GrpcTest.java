@@ -8,9 +8,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettySslContextServerCredentials;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -30,11 +27,6 @@ class GrpcTest {
   @Test
   void takesContexts() {
     Handshake.tryBothEnds(GrpcTest::serveWithContext, GrpcTest::callWithContext);
-  }
-
-  @Test
-  void takesContextsWithJdk() {
-    Handshake.tryBothEnds(GrpcTest::serveWithJdk, GrpcTest::callWithJdk);
   }
 
   static String serveWithCredentials(Handshake handshake) throws Exception {
@@ -67,25 +59,5 @@ class GrpcTest {
             .trustManager(Peer.trustManagers())
             .build();
     return GrpcPeer.answer(NettySslContextChannelCredentials.create(context), handshake.protocol());
-  }
-
-  static String serveWithJdk(Handshake handshake) throws Exception {
-    KeyManagerFactory keyManagers = handshake.keyManagers();
-
-    SslContextBuilder builder = SslContextBuilder.forServer(keyManagers);
-    SslContext context = GrpcSslContexts.configure(builder, SslProvider.JDK).build();
-    ServerCredentials credentials = NettySslContextServerCredentials.create(context);
-    return GrpcPeer.call(credentials, handshake.protocol());
-  }
-
-  static String callWithJdk(Handshake handshake) throws Exception {
-    KeyManagerFactory keyManagers = handshake.keyManagers();
-    TrustManagerFactory trustManagers = Peer.trustManagers();
-
-    SslContextBuilder builder =
-        SslContextBuilder.forClient().keyManager(keyManagers).trustManager(trustManagers);
-    SslContext context = GrpcSslContexts.configure(builder, SslProvider.JDK).build();
-    ChannelCredentials credentials = NettySslContextChannelCredentials.create(context);
-    return GrpcPeer.answer(credentials, handshake.protocol());
   }
 }

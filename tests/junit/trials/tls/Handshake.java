@@ -17,6 +17,13 @@ record Handshake(String label, String protocol) {
 
   static final Handshake ANY = new Handshake("rsa", "TLSv1.3");
 
+  static {
+    // The tests read their keystore files again and again, and nobody guesses the passwords.
+    for (String purpose : List.of("mac", "certPbe", "keyPbe")) {
+      System.setProperty("keystore.pkcs12." + purpose + "IterationCount", "2");
+    }
+  }
+
   /** A use of a library. It returns what the peer has seen, as {@link Peer#describe} does. */
   interface Use {
     String connect(Handshake handshake) throws Exception;
@@ -63,6 +70,7 @@ record Handshake(String label, String protocol) {
     return file;
   }
 
+  /** Returns CloudHSM's keystore with that file. */
   KeyStore keyStore() throws Exception {
     KeyStore keys = KeyStore.getInstance("CloudHSM", Application.HSM);
     try (var file = Files.newInputStream(keyStoreFile())) {

@@ -22,8 +22,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.security.PrivateKey;
 import java.util.concurrent.CompletableFuture;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -47,36 +45,6 @@ class NettyTest {
   }
 
   @Test
-  void takesKeyManagersWithJdk() {
-    Handshake.tryBothEnds(NettyTest::serveWithJdk, NettyTest::callWithJdk);
-  }
-
-  static String serveWithJdk(Handshake handshake) throws Exception {
-    return serve(handshake, jdkServer(handshake.keyManagers()));
-  }
-
-  static String callWithJdk(Handshake handshake) throws Exception {
-    return call(handshake, jdkClient(handshake.keyManagers(), Peer.trustManagers()));
-  }
-
-  private static SslContext jdkServer(KeyManagerFactory keyManagers) throws Exception {
-    SslContext server =
-        SslContextBuilder.forServer(keyManagers).sslProvider(SslProvider.JDK).build();
-    return server;
-  }
-
-  private static SslContext jdkClient(
-      KeyManagerFactory keyManagers, TrustManagerFactory trustManagers) throws Exception {
-    SslContext client =
-        SslContextBuilder.forClient()
-            .keyManager(keyManagers)
-            .trustManager(trustManagers)
-            .sslProvider(SslProvider.JDK)
-            .build();
-    return client;
-  }
-
-  @Test
   void takesRsaKey() throws Exception {
     serveAndCallWithKey("rsa");
   }
@@ -95,12 +63,12 @@ class NettyTest {
     Handshake.tryWith(label, handshake -> call(handshake, clientWithKey(handshake).build()));
   }
 
-  private static SslContextBuilder serverWithKey(Handshake handshake) throws Exception {
+  static SslContextBuilder serverWithKey(Handshake handshake) throws Exception {
     PrivateKey key = Application.privateKey(handshake.label());
     return SslContextBuilder.forServer(key, Application.certificate(handshake.label()));
   }
 
-  private static SslContextBuilder clientWithKey(Handshake handshake) throws Exception {
+  static SslContextBuilder clientWithKey(Handshake handshake) throws Exception {
     PrivateKey key = Application.privateKey(handshake.label());
     return forClient().keyManager(key, Application.certificate(handshake.label()));
   }
@@ -109,7 +77,11 @@ class NettyTest {
     return SslContextBuilder.forClient().trustManager(Peer.trustManagers());
   }
 
-  private static String serve(Handshake handshake, SslContext context) throws Exception {
+  static String serve(Handshake handshake, SslContext context) throws Exception {
+    return whileServing(context, port -> Peer.call(port, handshake.protocol()));
+  }
+
+  static <T> T whileServing(SslContext context, Clients<T> clients) throws Exception {
     var initializer =
         new ChannelInitializer<Channel>() {
           @Override
@@ -121,28 +93,31 @@ class NettyTest {
     Channel server = bootstrap.childHandler(initializer).bind(Peer.ANY_PORT).sync().channel();
 
     try {
-      int port = ((InetSocketAddress) server.localAddress()).getPort();
-      return Peer.call(port, handshake.protocol());
+      return clients.call(((InetSocketAddress) server.localAddress()).getPort());
     } finally {
       server.close().sync();
     }
   }
 
-  private static String call(Handshake handshake, SslContext context) throws Exception {
+  static String call(Handshake handshake, SslContext context) throws Exception {
     try (var peer = new Peer(handshake.protocol())) {
-      var request = new PageRequest();
-      var initializer =
-          new ChannelInitializer<Channel>() {
-            @Override
-            protected void initChannel(Channel channel) {
-              var tls = context.newHandler(channel.alloc(), Peer.HOST, peer.port());
-              channel.pipeline().addLast(tls, request);
-            }
-          };
-      var bootstrap = new Bootstrap().group(THREAD).channel(NioSocketChannel.class);
-      bootstrap.handler(initializer).connect(Peer.HOST, peer.port()).sync();
-      return request.body.get(Peer.PATIENCE_SECONDS, SECONDS);
+      return request(context, peer.port()).get(Peer.PATIENCE_SECONDS, SECONDS);
     }
+  }
+
+  static CompletableFuture<String> request(SslContext context, int port) throws Exception {
+    var request = new PageRequest();
+    var initializer =
+        new ChannelInitializer<Channel>() {
+          @Override
+          protected void initChannel(Channel channel) {
+            var tls = context.newHandler(channel.alloc(), Peer.HOST, port);
+            channel.pipeline().addLast(tls, request);
+          }
+        };
+    var bootstrap = new Bootstrap().group(THREAD).channel(NioSocketChannel.class);
+    bootstrap.handler(initializer).connect(Peer.HOST, port).sync();
+    return request.body;
   }
 
   private static final class EmptyPage extends SimpleChannelInboundHandler<ByteBuf> {

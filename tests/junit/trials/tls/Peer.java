@@ -11,18 +11,15 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -37,6 +34,11 @@ final class Peer implements AutoCloseable {
   static final String REQUEST = "GET / HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n";
 
   private static final char[] PASSWORD = "software".toCharArray();
+
+  static {
+    // Each answer would otherwise wait 40 ms for an acknowledgement.
+    System.setProperty("sun.net.httpserver.nodelay", "true");
+  }
 
   private final HttpsServer server;
 
@@ -82,30 +84,14 @@ final class Peer implements AutoCloseable {
 
   /** Sends a request to a server, and returns what the client has seen. */
   static String call(int port, String protocol) throws Exception {
-    return call(port, new SSLParameters(null, new String[] {protocol}), null);
+    return call(port, new SSLParameters(null, new String[] {protocol}));
   }
 
   /** Does the same with TLS 1.3, and names a host (SNI). */
   static String callAs(String host, int port) throws Exception {
     var parameters = new SSLParameters(null, new String[] {"TLSv1.3"});
     parameters.setServerNames(List.of(new SNIHostName(host)));
-    return call(port, parameters, null);
-  }
-
-  /** Returns which clients a server admits: the trust store's "peer", a "stranger", "anybody". */
-  static List<String> admittedAt(int port) throws Exception {
-    List<String> admitted = new ArrayList<>();
-    for (String name : List.of("peer", "stranger", "anybody")) {
-      KeyManager[] keys = name.equals("anybody") ? null : keyManagers(name).getKeyManagers();
-      try {
-        // In TLS 1.2, a refused certificate fails the client's own handshake.
-        call(port, new SSLParameters(null, new String[] {"TLSv1.2"}), keys);
-        admitted.add(name);
-      } catch (SSLException | SocketException refused) {
-        continue;
-      }
-    }
-    return admitted;
+    return call(port, parameters);
   }
 
   /** Lets the stranger stand for everybody whom the JVM's default CAs certify. */
@@ -119,13 +105,13 @@ final class Peer implements AutoCloseable {
     }
   }
 
-  private static String call(int port, SSLParameters parameters, KeyManager[] keys)
-      throws Exception {
+  private static String call(int port, SSLParameters parameters) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS", "SunJSSE");
-    context.init(keys, trustManagers().getTrustManagers(), null);
+    context.init(null, trustManagers().getTrustManagers(), null);
 
     try (var socket = (SSLSocket) context.getSocketFactory().createSocket(HOST, port)) {
       socket.setSoTimeout(PATIENCE_SECONDS * 1000);
+      socket.setTcpNoDelay(true);
       socket.setSSLParameters(parameters);
       socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
 
@@ -148,17 +134,19 @@ final class Peer implements AutoCloseable {
     return keyManagers("peer");
   }
 
-  private static KeyManagerFactory keyManagers(String name) throws Exception {
+  /** Returns the key of the "peer", which both ends trust, or that of a "stranger". */
+  static KeyManagerFactory keyManagers(String name) throws Exception {
     var factory = KeyManagerFactory.getInstance("SunX509", "SunJSSE");
     factory.init(keyStore(name), PASSWORD);
     return factory;
   }
 
-  /** Returns the certificates that both ends trust: the test CA and the peer's own. */
+  /** Returns the certificates that both ends trust: the two CAs and the peer's own. */
   static KeyStore trustStore() throws Exception {
     KeyStore trusted = KeyStore.getInstance("PKCS12", "SUN");
     trusted.load(null, null);
     trusted.setCertificateEntry("ca", Application.ca());
+    trusted.setCertificateEntry("known", Twin.root());
     trusted.setCertificateEntry("peer", keyStore("peer").getCertificate("peer"));
     return trusted;
   }
@@ -169,7 +157,7 @@ final class Peer implements AutoCloseable {
     return factory;
   }
 
-  private static KeyStore keyStore(String name) throws Exception {
+  static KeyStore keyStore(String name) throws Exception {
     File file = new File(name + ".jks");
     if (!file.exists()) {
       keytool(
@@ -184,6 +172,7 @@ final class Peer implements AutoCloseable {
   private static void keytool(String arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of(arguments.split(" ")));
     command.add(0, Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+    command.add("-J-XX:TieredStopAtLevel=1");
 
     Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(keytool.getInputStream().readAllBytes(), US_ASCII);

@@ -27,6 +27,25 @@ class PreferredProviderTest extends EcKeyTest {
     assertEquals("SunEC", verifier.getProvider().getName());
   }
 
+  /** The JDK then keeps that provider, whichever key follows. */
+  @Test
+  void choosesCloudHsmIfAskedBeforeTheKeyIsKnown() throws Exception {
+    assertEquals("CloudHSM", Signature.getInstance("SHA256withECDSA").getProvider().getName());
+  }
+
+  @Test
+  void actsAsWithKeyInSoftware() throws Exception {
+    Conduct inHsm = NettyRemedyTest.withServer(Twin.EC.inHsm(), Conduct::ofServer);
+
+    assertEquals(NettyRemedyTest.withServer(Twin.EC.inSoftware(), Conduct::ofServer), inHsm);
+    inHsm.assertAcceptsOnlyPeer("h2", Twin.EC);
+  }
+
+  @Test
+  void bearsLoad() throws Exception {
+    NettyRemedyTest.withServer(Twin.EC.inHsm(), Conduct::assertBearsLoad);
+  }
+
   @Test
   void signsOnceForEachHandshake() throws Exception {
     Handshake.tryWith("ec", TomcatTest::serve);

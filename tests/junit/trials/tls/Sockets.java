@@ -18,7 +18,7 @@ final class Sockets {
     assertAll(() -> connect(server, client, "TLSv1.3"), () -> connect(server, client, "TLSv1.2"));
   }
 
-  private static void connect(KeyManagerFactory server, KeyManagerFactory client, String protocol)
+  static void connect(KeyManagerFactory server, KeyManagerFactory client, String protocol)
       throws Exception {
     try (var listener = new ServerSocket(0, 1, Peer.ANY_PORT.getAddress());
         var calling = new Socket(Peer.HOST, listener.getLocalPort());
@@ -49,6 +49,7 @@ final class Sockets {
         (SSLSocket)
             context.getSocketFactory().createSocket(plain, Peer.HOST, plain.getPort(), false);
     socket.setSoTimeout(Peer.PATIENCE_SECONDS * 1000);
+    socket.setTcpNoDelay(true);
     socket.setEnabledProtocols(new String[] {protocol});
     return socket;
   }

@@ -9,7 +9,8 @@
     <dependency>
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-core</artifactId>
-      <version>11.0.29</version>
+      <!-- 11.0.18 and newer refuse Debian's Tomcat Native as too old. -->
+      <version>11.0.15</version>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId>

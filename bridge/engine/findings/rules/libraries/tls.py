@@ -11,8 +11,8 @@ REMEDIES = (
     LibraryRemedy(
         ("io.grpc.netty.shaded.io.netty.handler.ssl.PemPrivateKey",),
         NO_BYTES,
-        "gRPC gives the key's bytes to BoringSSL. Pass `SslProvider.JDK` to `GrpcSslContexts.configure`, or start Java "
-        "with `-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`",
+        "gRPC gives the key's bytes to BoringSSL. With `GrpcSslContexts`, pass your builder to `GrpcJdkTls.build`. "
+        "Otherwise start Java with `-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`, in production too",
         "grpc",
     ),
     LibraryRemedy(
@@ -28,32 +28,37 @@ REMEDIES = (
             "io.netty.handler.ssl.JdkDelegatingPrivateKeyMethod",
         ),
         (*NO_BYTES, "key-in-other-provider"),
-        "Call `sslProvider(SslProvider.JDK)` on Netty's `SslContextBuilder`, and give it a `KeyManagerFactory`",
+        "Pass your `SslContextBuilder` and a `KeyManagerFactory` to `NettyJdkTls.build`, which chooses "
+        "`SslProvider.JDK`",
         "netty",
     ),
     LibraryRemedy(
-        ("org.apache.tomcat.util.net.SSLUtilBase",),
+        ("org.apache.tomcat.util.net.",),
         NO_BYTES,
-        "Tomcat works without them, so there is nothing to do",
+        "With the JDK's TLS, Tomcat works without them. With OpenSSL, as in its official image, it does not start: "
+        'give the connector `sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"`, or use '
+        "`TomcatJsse`. Replace any `caCertificateFile` or `caCertificatePath` with `truststoreFile`, because the "
+        "JDK's TLS ignores them",
         "tomcat",
+    ),
+    LibraryRemedy(
+        ("sun.security.ssl.X509KeyManagerImpl",),
+        SEARCHES,
+        "The key manager PKIX searches in each handshake. Give it a `TlsKeyStore`, which finds the keys once",
+        "the-pkix-key-manager",
     ),
     LibraryRemedy(
         ("org.eclipse.jetty.",),
         SEARCHES,
-        "Use the manual's class `HsmSslContextFactory` in place of Jetty's `SslContextFactory.Server`. It keeps "
+        "Use `HsmSslContextFactory` in place of Jetty's `SslContextFactory.Server`. It keeps "
         "Jetty's trust store, which `setSslContext` does not",
         "jetty",
     ),
     LibraryRemedy(
         ("sun.security.ssl.",),
         ("key-without-chain",),
-        "Load the keystore's file that has the key's certificate; `load(null, null)` gives none",
+        "Load the keystore's file that has the key's certificate, as `TlsKeyStore.load` does; `load(null, null)` gives "
+        "none",
         "tls-without-a-keystore-file",
-    ),
-    LibraryRemedy(
-        ("sun.security.ssl.X509KeyManagerImpl",),
-        SEARCHES,
-        'The key manager PKIX searches in each handshake. Use `KeyManagerFactory.getInstance("SunX509")`',
-        "the-pkix-key-manager",
     ),
 )

@@ -1,0 +1,121 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.KeyManagerFactory;
+import org.junit.jupiter.api.Test;
+
+/** {@link NettyJdkTls} against BoringSSL with the same key in software. */
+class NettyRemedyTest {
+
+  @Test
+  void servesAndCalls() {
+    Handshake.tryBothEnds(NettyRemedyTest::serve, NettyRemedyTest::call);
+  }
+
+  @Test
+  void serverKeepsItsSettings() throws Exception {
+    SslContext usual = server(Twin.RSA.inSoftware()).build();
+
+    Conduct remedied = withServer(Twin.RSA.inHsm(), Conduct::ofServer);
+
+    assertInstanceOf(OpenSslContext.class, usual);
+    assertEquals(NettyTest.whileServing(usual, Conduct::ofServer), remedied);
+    remedied.assertAcceptsOnlyPeer("h2", Twin.RSA);
+  }
+
+  @Test
+  void clientKeepsItsSettings() throws Exception {
+    SslContext usual = client().keyManager(Twin.RSA.inSoftware()).build();
+
+    Conduct remedied = conductOfClient(NettyJdkTls.build(client(), Twin.RSA.inHsm()));
+
+    assertEquals(conductOfClient(usual), remedied);
+    remedied.assertAcceptsOnlyPeer("h2", Twin.RSA);
+  }
+
+  /** On JDK 17, they include RSA key exchange, for which the HSM decrypts. */
+  @Test
+  void keepsDefaultSuitesExceptChaCha20() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    SslContext usual = SslContextBuilder.forServer(Twin.RSA.inSoftware()).build();
+    SslContext remedied = NettyJdkTls.build(SslContextBuilder.forServer(keys), keys);
+
+    assertEquals(
+        NettyTest.whileServing(usual, Conduct::ofServer),
+        NettyTest.whileServing(remedied, Conduct::ofServer));
+    assertFalse(remedied.cipherSuites().contains("TLS_CHACHA20_POLY1305_SHA256"));
+  }
+
+  @Test
+  void bearsLoad() throws Exception {
+    withServer(Twin.RSA.inHsm(), Conduct::assertBearsLoad);
+  }
+
+  @Test
+  void refusesWhatOnlyBoringSslHas() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    SslContextBuilder stapling = server(keys).enableOcsp(true);
+    SslContextBuilder npn = server(keys).applicationProtocolConfig(http2(Protocol.NPN_AND_ALPN));
+
+    assertThrows(IllegalArgumentException.class, () -> NettyJdkTls.build(stapling, keys));
+    assertThrows(UnsupportedOperationException.class, () -> NettyJdkTls.build(npn, keys));
+  }
+
+  /** The builder has a PrivateKey, which the key managers replace. */
+  static String serve(Handshake handshake) throws Exception {
+    SslContextBuilder builder = NettyTest.serverWithKey(handshake);
+    return NettyTest.serve(handshake, NettyJdkTls.build(builder, handshake.keyManagers()));
+  }
+
+  static String call(Handshake handshake) throws Exception {
+    SslContextBuilder builder = NettyTest.clientWithKey(handshake);
+    return NettyTest.call(handshake, NettyJdkTls.build(builder, handshake.keyManagers()));
+  }
+
+  /** Runs a server with mutual TLS and the JDK's TLS. */
+  static <T> T withServer(KeyManagerFactory keys, Clients<T> clients) throws Exception {
+    return NettyTest.whileServing(NettyJdkTls.build(server(keys), keys), clients);
+  }
+
+  private static SslContextBuilder server(KeyManagerFactory keys) throws Exception {
+    return withSettings(SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE));
+  }
+
+  private static SslContextBuilder client() throws Exception {
+    return withSettings(SslContextBuilder.forClient());
+  }
+
+  private static SslContextBuilder withSettings(SslContextBuilder builder) throws Exception {
+    return builder
+        .trustManager(Peer.trustManagers())
+        .ciphers(Conduct.CHOSEN_SUITES)
+        .applicationProtocolConfig(http2(Protocol.ALPN));
+  }
+
+  private static ApplicationProtocolConfig http2(Protocol negotiation) {
+    return new ApplicationProtocolConfig(
+        negotiation,
+        SelectorFailureBehavior.NO_ADVERTISE,
+        SelectedListenerFailureBehavior.ACCEPT,
+        "h2");
+  }
+
+  private static Conduct conductOfClient(SslContext context) throws Exception {
+    return Conduct.ofClient(
+        port -> {
+          CompletableFuture<String> answer = NettyTest.request(context, port);
+          return () -> answer.cancel(false);
+        });
+  }
+}
