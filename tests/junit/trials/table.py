@@ -27,13 +27,20 @@ def with_tables(page: str) -> str:
     return _TABLE.sub(lambda _: next(tables), page)
 
 
-def _table(name: str) -> str:
+def libraries_of(name: str) -> dict[Trial, str]:
+    """Return the library of each trial of a group, with its version."""
     jars = jars_in(group(name).FOLDER)
-    return _HEAD + "".join(_row(trial, name, jars) for trial in group(name).TRIALS)
+    return {
+        trial: f"{trial.library} {_version(trial.artifact, jars)}" if trial.artifact else trial.library
+        for trial in group(name).TRIALS
+    }
 
 
-def _row(trial: Trial, name: str, jars: list[Path]) -> str:
-    library = f"{trial.library} {_version(trial.artifact, jars)}" if trial.artifact else trial.library
+def _table(name: str) -> str:
+    return _HEAD + "".join(_row(trial, library, name) for trial, library in libraries_of(name).items())
+
+
+def _row(trial: Trial, library: str, name: str) -> str:
     finding = f"[{trial.finding}](../reference/findings.md#{trial.finding})" if trial.finding else ""
     return f"| {library} | {trial.use} | {_result(trial, name)} | {finding} |\n".replace("|  |", "| |")
 

@@ -99,7 +99,7 @@ def test_a_cast_of_the_key_has_a_clue_also_as_the_cause_of_another_error(run):
 def test_a_lost_data_key_has_a_remedy_for_the_iv_and_cannot_be_harmless(run):
     (trace,) = run.traces["ClueCases.storesItsOwnIv"]
 
-    assert re.search(r"Remedy: .* an RSA pair .* `getIV\(\)`", trace), trace
+    assert re.search(r"Remedy: .* your own keyring .* `getIV\(\)`", trace), trace
     assert "accept" not in trace.lower()
 
 

@@ -62,8 +62,8 @@ REMEDIES = (
     LibraryRemedy(
         ANY_LIBRARY,
         ("gcm-iv-not-read",),
-        "The library stores an IV of its own, which the HSM has not used. Give it an RSA pair with OAEP in place of "
-        "the AES key, or your own keyring or cipher, which stores what `getIV()` returns after `doFinal`",
+        "The library stores an IV of its own, which the HSM has not used. Give it your own keyring or cipher, which "
+        "stores what `getIV()` returns after `doFinal`",
         "a-library-stores-its-own-iv",
     ),
     LibraryRemedy(
