@@ -101,7 +101,8 @@ def test_tomcat_serves_https_with_the_provider_in_java_security(tmp_path, mode, 
         "PATH": f"{jdk}/bin:{os.environ['PATH']}",
         "JAVA_LIB": str(jdk / "lib"),
         "CLOUDHSM_JCE_LOCATION": str(tree.jar),
-        "JAVA_TOOL_OPTIONS": f"-Djava.security.properties={security_properties(jdk)}",
+        # The guide's machine has no Tomcat Native, which Debian's JDK would find.
+        "JAVA_TOOL_OPTIONS": f"-Djava.security.properties={security_properties(jdk)} -Djava.library.path={tmp_path}",
     }
 
     with running_cluster("--hsms", "2", *mode) as cluster:

@@ -77,7 +77,7 @@ REMEDIES = (
     LibraryRemedy(
         ANY_LIBRARY,
         SEARCHES,
-        "Find the key once, and give the library that key, or key managers of `SunX509`, in place of the keystore",
+        "Find the key once, and give the library that key, or for TLS a `TlsKeyStore`, in place of the keystore",
         "a-library-searches-for-each-operation",
     ),
     LibraryRemedy(
