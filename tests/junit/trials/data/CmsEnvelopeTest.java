@@ -8,7 +8,6 @@ import org.bouncycastle.cms.CMSEnvelopedData;
 import org.bouncycastle.cms.Recipient;
 import org.bouncycastle.cms.jcajce.JceCMSContentEncryptorBuilder;
 import org.bouncycastle.cms.jcajce.JceKeyTransEnvelopedRecipient;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,12 +25,6 @@ class CmsEnvelopeTest {
   CmsEnvelopeTest() throws Exception {
     key = Application.privateKey("rsa");
     certificate = Application.certificate("rsa");
-  }
-
-  /** The provider keeps its copy of a key in software until the cipher is collected. */
-  @AfterAll
-  static void freeSessionKeysBeforeOthersCountThem() {
-    System.gc();
   }
 
   @Test
