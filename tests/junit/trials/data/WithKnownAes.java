@@ -45,8 +45,13 @@ abstract class WithKnownAes {
 
   /** Runs code as if a colleague had replaced CloudHSM in it with the JDK's provider. */
   static <T> T withSwappedProvider(Callable<T> code) throws Exception {
+    return withProvider(new Swapped(), code);
+  }
+
+  /** Runs code with another provider that has the name CloudHSM. */
+  static <T> T withProvider(Provider provider, Callable<T> code) throws Exception {
     Security.removeProvider("CloudHSM");
-    Security.addProvider(new Swapped());
+    Security.addProvider(provider);
     try {
       return code.call();
     } finally {
