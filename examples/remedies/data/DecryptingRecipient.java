@@ -25,6 +25,9 @@ import org.bouncycastle.operator.GenericKey;
  *
  * <p>The provider that you set decrypts the content, so it must not be CloudHSM. The key of a
  * message is in the JVM's memory. {@code setAlgorithmMapping} has no effect.
+ *
+ * <p>It needs BouncyCastle 1.87. Do not delete {@code checkContentAlgorithm} to compile it with
+ * 1.85 or 1.86: it would then ignore your allowed ciphers and your minimum tag size.
  */
 public final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
   private final PrivateKey key;

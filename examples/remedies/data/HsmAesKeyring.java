@@ -26,7 +26,7 @@ import software.amazon.encryption.s3.materials.RawKeyring;
  * S3Client s3 = S3EncryptionClient.builderV4().keyring(keyring).build();
  * }</pre>
  *
- * <p>It reads no legacy wrapping algorithm, and additional keys must be in the HSM too.
+ * <p>It reads no legacy wrapping algorithm. Additional keys may be in the HSM or in software.
  */
 public final class HsmAesKeyring extends RawKeyring<SecretKey> {
   private static final int IV_BYTES = 12;
@@ -132,7 +132,11 @@ public final class HsmAesKeyring extends RawKeyring<SecretKey> {
         throw new GeneralSecurityException("The encrypted data key is too short");
       }
       SecretKey key = findKeyMaterialForDecryption(materials, ownKey);
-      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
+      // An additional key may be in software, so the JDK chooses its provider.
+      Cipher cipher =
+          key == ownKey
+              ? Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM")
+              : Cipher.getInstance("AES/GCM/NoPadding");
       cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, stored, 0, IV_BYTES));
       cipher.updateAAD(nameOf(materials.algorithmSuite()));
       return cipher.doFinal(stored, IV_BYTES, stored.length - IV_BYTES);

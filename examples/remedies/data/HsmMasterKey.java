@@ -24,7 +24,8 @@ import javax.crypto.spec.SecretKeySpec;
  * }</pre>
  *
  * <p>It is no keyring, so combine it with other keys through {@code MultipleProviderFactory}. It
- * uses two classes that the SDK calls internal.
+ * cannot read messages whose manager had {@code requiredEncryptionContextKeys}. It uses two classes
+ * that the SDK calls internal.
  */
 public final class HsmMasterKey extends JceMasterKey {
   private static final int IV_BYTES = 12;

@@ -1,6 +1,5 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
@@ -21,6 +20,7 @@ import software.amazon.encryption.s3.materials.EncryptionMaterials;
 import software.amazon.encryption.s3.materials.GenerateDataKeyStrategy;
 import software.amazon.encryption.s3.materials.PartialRsaKeyPair;
 import software.amazon.encryption.s3.materials.RawKeyring;
+import software.amazon.encryption.s3.materials.RsaKeyring;
 
 /**
  * Replaces {@code rsaKeyPair} and {@code RsaKeyring} of the S3 Encryption Client for a private key
@@ -31,8 +31,8 @@ import software.amazon.encryption.s3.materials.RawKeyring;
  * S3Client s3 = S3EncryptionClient.builderV4().keyring(keyring).build();
  * }</pre>
  *
- * <p>It reads no legacy wrapping algorithm, and additional keys must be in the HSM too. The client
- * allows a custom suffix for a new instruction file only with its own {@code RsaKeyring}.
+ * <p>It reads no legacy wrapping algorithm. Additional keys may be in the HSM or in software. The
+ * client allows a custom suffix for a new instruction file only with its own {@code RsaKeyring}.
  */
 public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
   private static final OAEPParameterSpec OAEP =
@@ -116,27 +116,25 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
     }
 
     @Override
-    public byte[] encryptDataKey(SecureRandom random, EncryptionMaterials materials)
-        throws GeneralSecurityException {
-      byte[] dataKey = materials.plaintextDataKey();
-      byte[] name = nameOf(materials.algorithmSuite());
-      ByteBuffer plain = ByteBuffer.allocate(1 + dataKey.length + name.length);
-      plain.put((byte) dataKey.length).put(dataKey).put(name);
-
-      // A certificate's key needs no HSM, so the JDK chooses the provider.
-      Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding");
-      cipher.init(Cipher.ENCRYPT_MODE, ownKey.getPublicKey(), OAEP, random);
-      return cipher.doFinal(plain.array());
+    public byte[] encryptDataKey(SecureRandom random, EncryptionMaterials materials) {
+      // The public key needs no HSM, so the client's own keyring does this.
+      RsaKeyring usual = RsaKeyring.builder().wrappingKeyPair(ownKey).secureRandom(random).build();
+      return usual.onEncrypt(materials).encryptedDataKeys().get(0).encryptedDatakey();
     }
 
     @Override
     public byte[] decryptDataKey(DecryptionMaterials materials, byte[] stored)
         throws GeneralSecurityException {
       PartialRsaKeyPair pair = findKeyMaterialForDecryption(materials, ownKey);
-      Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding", "CloudHSM");
+      // An additional key may be in software, so the JDK chooses its provider.
+      Cipher cipher =
+          pair == ownKey
+              ? Cipher.getInstance("RSA/ECB/OAEPPadding", "CloudHSM")
+              : Cipher.getInstance("RSA/ECB/OAEPPadding");
       cipher.init(Cipher.DECRYPT_MODE, pair.getPrivateKey(), OAEP);
       byte[] plain = cipher.doFinal(stored);
 
+      // The format is the data key's length in one byte, the data key, and the name.
       byte[] name = nameOf(materials.algorithmSuite());
       int length = plain.length == 0 ? 0 : plain[0];
       int end = 1 + length;

@@ -16,6 +16,10 @@ import java.util.Map;
 import javax.crypto.SecretKey;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import software.amazon.cryptography.materialproviders.MaterialProviders;
+import software.amazon.cryptography.materialproviders.model.CreateDefaultCryptographicMaterialsManagerInput;
+import software.amazon.cryptography.materialproviders.model.CreateRequiredEncryptionContextCMMInput;
+import software.amazon.cryptography.materialproviders.model.MaterialProvidersConfig;
 
 /** Compares {@code HsmMasterKey} with the SDK's master key and keyring, and a key in software. */
 class EncryptionSdkRemedyTest extends WithKnownAes {
@@ -54,6 +58,25 @@ class EncryptionSdkRemedyTest extends WithKnownAes {
 
     assertArrayEquals(CONTENT, crypto.decryptData(keyring, ours).getResult());
     assertArrayEquals(CONTENT, crypto.decryptData(remedy, theirs).getResult());
+  }
+
+  @Test
+  void cannotReadAMessageThatLeavesOutItsRequiredContext() {
+    var providers =
+        MaterialProviders.builder()
+            .MaterialProvidersConfig(MaterialProvidersConfig.builder().build())
+            .build();
+    var keyring = EncryptionSdkTest.rawKeyring(inSoftware);
+    var usual = CreateDefaultCryptographicMaterialsManagerInput.builder().keyring(keyring).build();
+    var required =
+        CreateRequiredEncryptionContextCMMInput.builder()
+            .underlyingCMM(providers.CreateDefaultCryptographicMaterialsManager(usual))
+            .requiredEncryptionContextKeys(List.of("tenant"));
+    var manager = providers.CreateRequiredEncryptionContextCMM(required.build());
+
+    byte[] message = crypto.encryptData(manager, CONTENT, CONTEXT).getResult();
+    assertArrayEquals(CONTENT, crypto.decryptData(manager, message, CONTEXT).getResult());
+    assertThrows(CannotUnwrapDataKeyException.class, () -> crypto.decryptData(remedy, message));
   }
 
   @Test

@@ -9,10 +9,12 @@ import static software.amazon.encryption.s3.algorithms.AlgorithmSuite.ALG_AES_25
 
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,6 +49,8 @@ class S3RemedyTest extends WithKnownAes {
 
   private PartialRsaKeyPair pairInHsm;
   private PartialRsaKeyPair pairInSoftware;
+  private SecretKey newKey;
+  private PartialRsaKeyPair newPair;
   private Twins aes;
   private Twins rsa;
 
@@ -66,6 +70,8 @@ class S3RemedyTest extends WithKnownAes {
     var twin = Application.inSoftware("known-rsa").getKey("known-rsa", Application.PASSWORD);
     pairInSoftware = new PartialRsaKeyPair((PrivateKey) twin, publicKey);
     pairInHsm = new PartialRsaKeyPair(Application.privateKey("known-rsa"), publicKey);
+    newKey = Application.secretKey("aes");
+    newPair = new PartialRsaKeyPair(Application.privateKey("rsa"), null);
     aes =
         new Twins(
             AesKeyring.builder().wrappingKey(inSoftware).build(),
@@ -103,22 +109,64 @@ class S3RemedyTest extends WithKnownAes {
   }
 
   @Test
-  void findsAnOlderKeyByItsDescription() throws Exception {
+  void findsAnOlderKeyByItsDescription() {
     var old = MaterialsDescription.builder().put("year", "2025").build();
     var oldAes = HsmAesKeyring.builder().wrappingKey(inHsm).materialsDescription(old);
     var oldRsa = HsmRsaKeyring.builder().wrappingKeyPair(pairInHsm).materialsDescription(old);
     Bucket.put(client(oldAes.build()), "aes", CONTENT);
     Bucket.put(client(oldRsa.build()), "rsa", CONTENT);
 
-    SecretKey newKey = Application.secretKey("aes");
     var newAes = HsmAesKeyring.builder().wrappingKey(newKey);
     newAes.additionalDecryptionKeyMaterial(Map.of(old, new AesKeyMaterial(old, inHsm)));
     assertArrayEquals(CONTENT, Bucket.get(client(newAes.build()), "aes"));
 
-    var newPair = new PartialRsaKeyPair(Application.privateKey("rsa"), null);
     var newRsa = HsmRsaKeyring.builder().wrappingKeyPair(newPair);
     newRsa.additionalDecryptionKeyMaterial(Map.of(old, new RsaKeyMaterial(old, pairInHsm)));
     assertArrayEquals(CONTENT, Bucket.get(client(newRsa.build()), "rsa"));
+  }
+
+  @Test
+  void findsAnOlderKeyInSoftware() {
+    var old = MaterialsDescription.builder().put("year", "2025").build();
+    var oldAes = AesKeyring.builder().wrappingKey(inSoftware).materialsDescription(old);
+    var oldRsa = RsaKeyring.builder().wrappingKeyPair(pairInSoftware).materialsDescription(old);
+    Bucket.put(client(oldAes.build()), "aes", CONTENT);
+    Bucket.put(client(oldRsa.build()), "rsa", CONTENT);
+
+    var newAes = HsmAesKeyring.builder().wrappingKey(newKey);
+    newAes.additionalDecryptionKeyMaterial(Map.of(old, new AesKeyMaterial(old, inSoftware)));
+    assertArrayEquals(CONTENT, Bucket.get(client(newAes.build()), "aes"));
+
+    var newRsa = HsmRsaKeyring.builder().wrappingKeyPair(newPair);
+    newRsa.additionalDecryptionKeyMaterial(Map.of(old, new RsaKeyMaterial(old, pairInSoftware)));
+    assertArrayEquals(CONTENT, Bucket.get(client(newRsa.build()), "rsa"));
+  }
+
+  @Test
+  void rsaEncryptsWithTheClientsProvider() {
+    var materials = encrypt(rsa.stock(), COMMITTING).toBuilder().encryptedDataKeys(List.of());
+    for (Keyring keyring : List.of(rsa.stock(), rsa.remedy())) {
+      var withRsa = materials.cryptoProvider(Envelopes.BC).build();
+      EncryptedDataKey stored = keyring.onEncrypt(withRsa).encryptedDataKeys().get(0);
+      assertArrayEquals(withRsa.plaintextDataKey(), decrypt(rsa.remedy(), stored));
+
+      var withoutRsa = materials.cryptoProvider(Security.getProvider("SUN")).build();
+      assertThrows(S3EncryptionClientException.class, () -> keyring.onEncrypt(withoutRsa));
+    }
+  }
+
+  @Test
+  void rsaRefusesWhatIsNoDataKey() throws Exception {
+    Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding", "SunJCE");
+    cipher.init(Cipher.ENCRYPT_MODE, pairInSoftware.getPublicKey());
+    String ofEightBytes = "\u0008" + "k".repeat(8) + "115";
+    String withoutName = "\u0020" + "k".repeat(32);
+
+    for (String plain : List.of("", ofEightBytes, withoutName)) {
+      EncryptedDataKey bad = stored("RSA-OAEP-SHA1", cipher.doFinal(plain.getBytes(UTF_8)));
+      assertThrows(RuntimeException.class, () -> decrypt(rsa.stock(), bad));
+      assertThrows(S3EncryptionClientException.class, () -> decrypt(rsa.remedy(), bad));
+    }
   }
 
   @Test

@@ -33,7 +33,7 @@ REMEDIES = (
     LibraryRemedy(
         ("org.bouncycastle.operator.jcajce.JceAsymmetricKeyUnwrapper",),
         LEAKED_KEYS,
-        "Use `DecryptingRecipient` in place of BouncyCastle's recipient, and do not give it the provider CloudHSM",
+        "Use `DecryptingRecipient` in place of BouncyCastle's recipient, with BouncyCastle's provider, not CloudHSM",
         "cms-recipients",
     ),
     LibraryRemedy(
