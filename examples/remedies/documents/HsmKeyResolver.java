@@ -1,7 +1,6 @@
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Provider;
-import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.OAEPParameterSpec;
@@ -30,7 +29,8 @@ import org.w3c.dom.Element;
  * cipher.doFinal(document, encryptedData);
  * </pre>
  *
- * <p>It takes only RSA keys. The document's key is in the JVM's memory.
+ * <p>It takes only RSA keys. The document's key is in the JVM's memory. If a document has several
+ * recipients with RSA 1.5, it can take another recipient's key for its own, and then fails.
  */
 public final class HsmKeyResolver extends EncryptedKeyResolver {
   private static final System.Logger LOG = System.getLogger(HsmKeyResolver.class.getName());
@@ -100,25 +100,24 @@ public final class HsmKeyResolver extends EncryptedKeyResolver {
 
   private Cipher rsaCipher(EncryptionMethod method) throws GeneralSecurityException {
     String transport = method == null ? "" : method.getAlgorithm();
-    return switch (transport) {
-      case XMLCipher.RSA_v1dot5 -> rsaCipher("PKCS1Padding", null);
-      case XMLCipher.RSA_OAEP, XMLCipher.RSA_OAEP_11 -> {
-        OAEPParameterSpec oaep =
-            XMLCipherUtil.constructOAEPParameters(
-                transport,
-                method.getDigestAlgorithm(),
-                method.getMGFAlgorithm(),
-                method.getOAEPparams());
-        yield rsaCipher("OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding", oaep);
-      }
-      default -> throw new GeneralSecurityException("The key was not encrypted with RSA.");
-    };
-  }
+    if (XMLCipher.RSA_v1dot5.equals(transport)) {
+      Cipher rsa = Cipher.getInstance("RSA/ECB/PKCS1Padding", provider);
+      rsa.init(Cipher.DECRYPT_MODE, privateKey);
+      return rsa;
+    }
+    if (!XMLCipher.RSA_OAEP.equals(transport) && !XMLCipher.RSA_OAEP_11.equals(transport)) {
+      throw new GeneralSecurityException("The key was not encrypted with RSA.");
+    }
 
-  private Cipher rsaCipher(String padding, AlgorithmParameterSpec parameters)
-      throws GeneralSecurityException {
+    OAEPParameterSpec oaep =
+        XMLCipherUtil.constructOAEPParameters(
+            transport,
+            method.getDigestAlgorithm(),
+            method.getMGFAlgorithm(),
+            method.getOAEPparams());
+    String padding = "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
     Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding, provider);
-    rsa.init(Cipher.DECRYPT_MODE, privateKey, parameters);
+    rsa.init(Cipher.DECRYPT_MODE, privateKey, oaep);
     return rsa;
   }
 }

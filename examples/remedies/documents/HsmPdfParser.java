@@ -208,15 +208,17 @@ public final class HsmPdfParser extends PDFParser {
     /** Names no provider, so the JDK takes the one that has the key. */
     private Cipher rsaCipher(AlgorithmIdentifier transport)
         throws GeneralSecurityException, IOException {
-      String padding = "PKCS1Padding";
-      OAEPParameterSpec oaep = null;
-      if (transport.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSAES_OAEP)) {
-        oaep = oaepOf(transport);
-        padding = "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
-      } else if (!transport.getAlgorithm().equals(PKCSObjectIdentifiers.rsaEncryption)) {
+      if (transport.getAlgorithm().equals(PKCSObjectIdentifiers.rsaEncryption)) {
+        Cipher rsa = Cipher.getInstance("RSA/ECB/PKCS1Padding");
+        rsa.init(Cipher.DECRYPT_MODE, privateKey);
+        return rsa;
+      }
+      if (!transport.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSAES_OAEP)) {
         throw new GeneralSecurityException("The key was not encrypted with RSA.");
       }
 
+      OAEPParameterSpec oaep = oaepOf(transport);
+      String padding = "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
       Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding);
       rsa.init(Cipher.DECRYPT_MODE, privateKey, oaep);
       return rsa;

@@ -17,6 +17,7 @@ import org.apache.pdfbox.io.RandomAccessReadBuffer;
 import org.apache.pdfbox.pdfwriter.compress.CompressParameters;
 import org.apache.pdfbox.pdmodel.PDDocument;
 import org.apache.pdfbox.pdmodel.encryption.AccessPermission;
+import org.apache.pdfbox.pdmodel.encryption.PublicKeyProtectionPolicy;
 import org.apache.pdfbox.pdmodel.encryption.StandardProtectionPolicy;
 import org.apache.pdfbox.pdmodel.interactive.digitalsignature.PDSignature;
 import org.bouncycastle.asn1.cms.ContentInfo;
@@ -104,6 +105,17 @@ class PdfBoxRemedyTest {
       assertFalse(openBoth(PdfBoxTest.encrypted(bits, ours, other)).mayPrint());
     }
     assertFalse(openBoth(PdfBoxTest.bytesOf(PdfBoxTest.invoice())).isEncrypted());
+  }
+
+  @Test
+  void opensAFileWithAes128() throws Exception {
+    var policy = new PublicKeyProtectionPolicy();
+    policy.setEncryptionKeyLength(128);
+    policy.setPreferAES(true);
+    byte[] pdf = PdfBoxTest.encrypted(policy, ours);
+
+    assertTrue(new String(pdf, ISO_8859_1).contains("/AESV2"));
+    openBoth(pdf);
   }
 
   @Test

@@ -94,6 +94,11 @@ class PdfBoxTest {
   static byte[] encrypted(int bits, X509Certificate... certificates) throws IOException {
     var policy = new PublicKeyProtectionPolicy();
     policy.setEncryptionKeyLength(bits);
+    return encrypted(policy, certificates);
+  }
+
+  static byte[] encrypted(PublicKeyProtectionPolicy policy, X509Certificate... certificates)
+      throws IOException {
     for (X509Certificate certificate : certificates) {
       var permission = new AccessPermission();
       permission.setCanModify(false);
