@@ -22,22 +22,25 @@ import javax.crypto.spec.SecretKeySpec;
  * crypto.setCryptoProvider(ContentKeyProvider.NAME);
  * </pre>
  *
- * <p>It takes only RSA keys. The message's key is in the JVM's memory. Oracle's JDK takes ciphers
- * only from signed providers, so this needs an OpenJDK build.
+ * <p>It takes only RSA keys. The message's key is in the JVM's memory. If the HSM cannot decrypt
+ * it, WSS4J gets a random one. Oracle's JDK takes ciphers only from signed providers, so this needs
+ * an OpenJDK build.
  */
 public final class ContentKeyProvider extends Provider {
   /** The value for {@code setCryptoProvider}, or for Merlin's property {@code cert.provider}. */
   public static final String NAME = "ContentKeys";
 
   private static final long serialVersionUID = 1;
-  private static final String OAEP = "RSA/ECB/OAEPPadding";
   private static final String PKCS1 = "RSA/ECB/PKCS1Padding";
   private static final Set<Integer> AES_KEY_BYTES = Set.of(16, 24, 32);
+  private static final SecureRandom RANDOM = new SecureRandom();
 
   /** Creates a provider that decrypts with {@code hsm}. */
   public ContentKeyProvider(Provider hsm) {
     super(NAME, "1", "Unwraps keys by decrypting them in the HSM");
-    offerCipher(OAEP, hsm);
+    offerCipher("RSA/ECB/OAEPPadding", hsm);
+    // WSS4J asks for this name once anything in the JVM has used Santuario's streaming code.
+    offerCipher("RSA/ECB/OAEPWithSHA1AndMGF1Padding", hsm);
     // WSS4J asks for this one only if the application has allowed RSA 1.5.
     offerCipher(PKCS1, hsm);
 
@@ -92,7 +95,7 @@ public final class ContentKeyProvider extends Provider {
     @Override
     protected void engineInit(int mode, Key key, AlgorithmParameterSpec spec, SecureRandom random)
         throws InvalidKeyException, InvalidAlgorithmParameterException {
-      if (!transformation.equals(OAEP) || !(spec instanceof OAEPParameterSpec oaep)) {
+      if (transformation.equals(PKCS1) || !(spec instanceof OAEPParameterSpec oaep)) {
         throw new InvalidAlgorithmParameterException("Only OAEP has parameters.");
       }
 
@@ -126,17 +129,18 @@ public final class ContentKeyProvider extends Provider {
         throw new InvalidKeyException("This cipher unwraps only secret keys.");
       }
 
+      // A random key stands in after each failure, so the sender learns nothing about the padding.
+      // Do not throw: WSS4J would generate its own, for Triple DES in the HSM, and leave it there.
+      byte[] random = new byte[32];
+      RANDOM.nextBytes(random);
+
       try {
         byte[] key = rsa.doFinal(wrapped);
         // A provider may answer a wrong padding of RSA 1.5 with random bytes of any length.
-        if (transformation.equals(PKCS1) && !AES_KEY_BYTES.contains(key.length)) {
-          throw new InvalidKeyException("The key has a wrong length.");
-        }
-        return new SecretKeySpec(key, algorithm);
-      } catch (GeneralSecurityException | RuntimeException e) {
-        // WSS4J hides this exception behind a random key, so the sender learns nothing about the
-        // padding. It would not hide an IllegalStateException.
-        throw new InvalidKeyException(e);
+        boolean isWrong = transformation.equals(PKCS1) && !AES_KEY_BYTES.contains(key.length);
+        return new SecretKeySpec(isWrong ? random : key, algorithm);
+      } catch (GeneralSecurityException | RuntimeException hidden) {
+        return new SecretKeySpec(random, algorithm);
       }
     }
 

@@ -24,6 +24,9 @@ import org.apache.wss4j.common.ext.WSSecurityException;
  * Replaces {@code Merlin}, which searches the HSM for each message. This one reads the keystore's
  * aliases and certificates once, and finds each key once. All decisions remain Merlin's.
  *
+ * <p>Like Merlin, it trusts each certificate in the keystore file, even if you set a trust store,
+ * and decrypts with each key that has one there. So give each service a file of its own.
+ *
  * <p>It does not see later changes, so create a new one when you add or replace a key.
  */
 public final class OneKeyMerlin extends Merlin {
@@ -79,8 +82,7 @@ public final class OneKeyMerlin extends Merlin {
         // An alias without a certificate can only be a key, which saves a search for each.
         Certificate certificate = source.getCertificate(alias);
         boolean isKey = certificate == null || source.isKeyEntry(alias);
-        Certificate[] chain = certificate == null ? null : source.getCertificateChain(alias);
-        entries.put(alias, new Entry(isKey, certificate, chain));
+        entries.put(alias, new Entry(isKey, certificate, source.getCertificateChain(alias)));
       }
     }
 

@@ -15,6 +15,7 @@ import org.apache.wss4j.dom.engine.WSSConfig;
 import org.apache.wss4j.dom.engine.WSSecurityEngine;
 import org.apache.wss4j.dom.handler.RequestData;
 import org.apache.wss4j.dom.util.WSSecurityUtil;
+import org.apache.xml.security.algorithms.JCEMapper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -68,6 +69,17 @@ class Wss4jDecryptionRemedyTest {
     Load.assertLeavesNoKey(i -> refusal(damaged(XmlSender.OAEP_SHA1, i % 2), remedy));
   }
 
+  /** WSS4J's own random key for Triple DES would come from the HSM, and have no bytes. */
+  @Test
+  void hidesAWrongPaddingAlsoIfTheSenderNamesTripleDes() throws Exception {
+    Load.assertLeavesNoKey(
+        i -> {
+          Document message = message("x".repeat(200), XmlSender.OAEP_SHA1, WSConstants.TRIPLE_DES);
+          var refused = refusal(XmlSender.damaged(message, 0), remedy);
+          assertEquals(ErrorCode.FAILED_CHECK, refused.getErrorCode());
+        });
+  }
+
   @Test
   void decryptsWithEachKeyIdentifier() throws Exception {
     for (int identifier :
@@ -97,6 +109,18 @@ class Wss4jDecryptionRemedyTest {
   void passesOnTheMaskAndTheLabel() throws Exception {
     assertBothDecrypt(message("book", XmlSender.TWO_HASHES, GCM));
     assertBothDecrypt(message("book", XmlSender.LABEL, GCM));
+  }
+
+  /** That code replaces the name for the whole JVM, from its file security-config.xml. */
+  @Test
+  void decryptsAfterSantuariosStreamingCodeHasStarted() throws Exception {
+    var oaep = new JCEMapper.Algorithm("RSA", "RSA/ECB/OAEPWithSHA1AndMGF1Padding", "KeyTransport");
+    JCEMapper.register(WSConstants.KEYTRANSPORT_RSAOAEP, oaep);
+    try {
+      assertBothDecrypt(message("book", XmlSender.OAEP_SHA1, GCM));
+    } finally {
+      JCEMapper.registerDefaultAlgorithms();
+    }
   }
 
   @Test
@@ -144,9 +168,9 @@ class Wss4jDecryptionRemedyTest {
   }
 
   @Test
-  void refusesAMessageForAnotherCertificate() throws Exception {
+  void refusesAMessageForAKeyThatIsOnlyInTheHsm() throws Exception {
     X509Certificate other = Application.certificate("rsa");
-    Crypto withoutIt = new OneKeyMerlin(Application.inSoftware(RSA), RSA);
+    Crypto withoutIt = new OneKeyMerlin(Wss4jSigningRemedyTest.withOnlyOurChain(), RSA);
     withoutIt.setCryptoProvider(ContentKeyProvider.NAME);
 
     for (int identifier : List.of(WSConstants.ISSUER_SERIAL, WSConstants.BST_DIRECT_REFERENCE)) {

@@ -1,7 +1,9 @@
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -183,6 +185,21 @@ class Wss4jSigningRemedyTest {
   }
 
   @Test
+  void trustsEachCertificateOfTheFileDespiteATrustStore() throws Exception {
+    X509Certificate neighbour = Application.certificate("ec");
+    Merlin usual = merlin(Application.inSoftware("known-ec"));
+    Merlin shared = new OneKeyMerlin(Application.keyStore(), RSA);
+    Merlin own = new OneKeyMerlin(withOnlyOurChain(), RSA);
+    for (Merlin crypto : List.of(usual, shared, own)) {
+      crypto.setTrustStore(partners.trustStore());
+    }
+
+    assertTrue(trusts(usual, Application.certificate("known-ec"), false));
+    assertTrue(trusts(shared, neighbour, false));
+    assertFalse(trusts(own, neighbour, false));
+  }
+
+  @Test
   void readsMerlinsProperties(@TempDir Path folder) throws Exception {
     Path trustStore = folder.resolve("trust.p12");
     try (OutputStream file = Files.newOutputStream(trustStore)) {
@@ -220,6 +237,15 @@ class Wss4jSigningRemedyTest {
     var merlin = new Merlin();
     merlin.setKeyStore(keyStore);
     return merlin;
+  }
+
+  /** Returns a keystore that lists all keys of the HSM, but has the certificates of only one. */
+  static KeyStore withOnlyOurChain() throws Exception {
+    KeyStore keyStore = KeyStore.getInstance("CloudHSM", Application.HSM);
+    keyStore.load(null, null);
+    keyStore.setKeyEntry(
+        RSA, Application.privateKey(RSA), null, Application.keyStore().getCertificateChain(RSA));
+    return keyStore;
   }
 
   private static KeyStore withDirectPartner(KeyStore keyStore) throws Exception {
