@@ -17,6 +17,12 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- Santuario's streaming code reads its configuration with this. -->
+    <dependency>
+      <groupId>org.glassfish.jaxb</groupId>
+      <artifactId>jaxb-runtime</artifactId>
+      <version>4.0.5</version>
+    </dependency>
     <dependency>
       <groupId>org.apache.wss4j</groupId>
       <artifactId>wss4j-ws-security-dom</artifactId>
