@@ -13,7 +13,7 @@ import java.security.interfaces.ECPrivateKey;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** HsmSigners and HsmRsaDecrypter, against Nimbus with the same key in software. */
+/** HsmJwsSigners and HsmRsaDecrypter, against Nimbus with the same key in software. */
 class NimbusRemedyTest {
 
   @Test
@@ -21,7 +21,7 @@ class NimbusRemedyTest {
     Twins.assertSignsAlike(
         Twins.signings("RS256"),
         (algorithm, pair) -> sign(algorithm, signer(pair.inSoftware())),
-        (algorithm, pair) -> sign(algorithm, HsmSigners.inHsm(signer(pair.inHsm()))));
+        (algorithm, pair) -> sign(algorithm, HsmJwsSigners.inHsm(signer(pair.inHsm()))));
   }
 
   @Test
@@ -29,7 +29,7 @@ class NimbusRemedyTest {
     Twins.Pair pair = Twins.pair("known-ec384");
     Twins.assertBothRefuse(
         () -> sign("ES256", signer(pair.inSoftware())),
-        () -> sign("ES256", HsmSigners.inHsm(signer(pair.inHsm()))));
+        () -> sign("ES256", HsmJwsSigners.inHsm(signer(pair.inHsm()))));
   }
 
   @Test

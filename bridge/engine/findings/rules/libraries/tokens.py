@@ -46,7 +46,7 @@ REMEDIES = (
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.",),
         NO_PROVIDER,
-        "Give Nimbus the provider CloudHSM, with `HsmSigners.inHsm`",
+        "Give Nimbus the provider CloudHSM, with `HsmJwsSigners.inHsm`",
         "nimbus-with-ps256-or-es256",
     ),
     LibraryRemedy(

@@ -5,10 +5,10 @@ import java.util.Objects;
 /**
  * Lets a signer of Nimbus sign with a private key in the HSM. It gives up nothing.
  *
- * <pre>jwt.sign(HsmSigners.inHsm(new RSASSASigner(privateKey)));</pre>
+ * <pre>jwt.sign(HsmJwsSigners.inHsm(new RSASSASigner(privateKey)));</pre>
  */
-public final class HsmSigners {
-  private HsmSigners() {}
+public final class HsmJwsSigners {
+  private HsmJwsSigners() {}
 
   /** Names the provider in an {@code RSASSASigner} or {@code ECDSASigner}, and returns it. */
   public static JWSSigner inHsm(JWSSigner signer) {
