@@ -4,24 +4,19 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSSigner;
-import com.nimbusds.jose.KeySourceException;
 import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.factories.DefaultJWSSignerFactory;
-import com.nimbusds.jose.jwk.Curve;
-import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.AsymmetricJWK;
 import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKMatcher;
 import com.nimbusds.jose.jwk.JWKSelector;
-import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jose.jwk.RSAKey;
-import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
-import com.nimbusds.jose.jwk.gen.OctetSequenceKeyGenerator;
-import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
-import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
 import com.nimbusds.jose.jwk.source.JWKSource;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.Base64URL;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyException;
@@ -29,40 +24,45 @@ import java.security.Provider;
 import java.security.Security;
 import java.security.spec.KeySpec;
 import java.text.ParseException;
+import java.time.Instant;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.SecretKey;
 import org.springframework.core.convert.converter.Converter;
 import org.springframework.security.oauth2.jose.jws.SignatureAlgorithm;
 import org.springframework.security.oauth2.jwt.JwsHeader;
 import org.springframework.security.oauth2.jwt.Jwt;
+import org.springframework.security.oauth2.jwt.JwtClaimsSet;
 import org.springframework.security.oauth2.jwt.JwtEncoder;
 import org.springframework.security.oauth2.jwt.JwtEncoderParameters;
 import org.springframework.security.oauth2.jwt.JwtEncodingException;
-import org.springframework.security.oauth2.jwt.NimbusJwtEncoder;
+import org.springframework.util.StringUtils;
 
 /**
- * Replaces Spring Security's {@code NimbusJwtEncoder}, which cannot name a provider.
- *
- * <p>Spring's encoder still selects the key, makes its checks, and writes the header and the
- * claims. It signs with a random stand-in key, which nobody trusts, and the HSM's signature then
- * replaces that one. So each token costs one more signature in software.
+ * Replaces Spring Security's {@code NimbusJwtEncoder}, which is final and cannot name a provider.
+ * It selects the same key, and writes the same header and claims.
  *
  * <pre>JwtEncoder encoder = new HsmJwtEncoder(jwkSource); // with the JWKs of HsmJwks</pre>
  */
 public final class HsmJwtEncoder implements JwtEncoder {
   private static final String PROVIDER = "CloudHSM";
 
-  private static final Map<Curve, ECKey> ecStandIns = new HashMap<>();
-  private static RSAKey rsaStandIn;
+  /** The identifiers go into the header. Each of them may be null. */
+  private record SigningKey(JWSSigner signer, String id, Base64URL thumbprint) {}
 
-  private final Provider hsm =
-      Objects.requireNonNull(Security.getProvider(PROVIDER), "Register CloudHSM first");
-  private final JWKSource<SecurityContext> jwkSource;
   private final JwsHeader defaultHeader;
-  private final SecretKey secretKey;
+
+  // An encoder has one of these two.
+  private final JWKSource<SecurityContext> jwkSource;
+  private final SigningKey secretKey;
+
+  /** A new signer reads the key's length, which is a request to the cluster. */
+  private final Map<JWK, JWSSigner> signers = new ConcurrentHashMap<>();
+
   private volatile Converter<List<JWK>, JWK> jwkSelector;
 
   /** Replaces {@code new NimbusJwtEncoder(jwkSource)}. The source may also have software keys. */
@@ -72,22 +72,27 @@ public final class HsmJwtEncoder implements JwtEncoder {
 
   /** Replaces {@code withKeyPair}. The header is for callers that pass none. */
   public HsmJwtEncoder(JWKSource<SecurityContext> jwkSource, JwsHeader defaultHeader) {
-    this(jwkSource, defaultHeader, null);
+    this(Objects.requireNonNull(jwkSource), null, defaultHeader);
   }
 
   private HsmJwtEncoder(
-      JWKSource<SecurityContext> jwkSource, JwsHeader defaultHeader, SecretKey secretKey) {
-    this.jwkSource = Objects.requireNonNull(jwkSource);
-    this.defaultHeader = Objects.requireNonNull(defaultHeader);
+      JWKSource<SecurityContext> jwkSource, SigningKey secretKey, JwsHeader defaultHeader) {
+    this.jwkSource = jwkSource;
     this.secretKey = secretKey;
+    this.defaultHeader = Objects.requireNonNull(defaultHeader);
   }
 
   /**
-   * Replaces {@code withSecretKey}. The HSM confirms the key's length, so that Spring can refuse a
-   * key that is too short. The header gives the key its algorithm and its ID.
+   * Replaces {@code withSecretKey}. It finds the key by its label and its length, so that the HSM
+   * confirms the length. The header gives the key its algorithm and its ID.
    */
   public static HsmJwtEncoder withSecretKey(String label, int bits, JwsHeader defaultHeader)
       throws GeneralSecurityException, IOException, AddAttributeException, JOSEException {
+    JWSAlgorithm algorithm = JWSAlgorithm.parse(defaultHeader.getAlgorithm().getName());
+    if (bits < MACSigner.getMinRequiredSecretLength(algorithm)) {
+      throw new IllegalArgumentException("The key is too short for " + algorithm);
+    }
+
     var attributes = new KeyAttributesMap();
     attributes.put(KeyAttribute.LABEL, label);
     attributes.put(KeyAttribute.SIZE, bits);
@@ -97,15 +102,13 @@ public final class HsmJwtEncoder implements JwtEncoder {
       throw new KeyException("The HSM has no secret key " + label + " of " + bits + " bits");
     }
 
-    JWK standIn =
-        new OctetSequenceKeyGenerator(bits)
-            .algorithm(JWSAlgorithm.parse(defaultHeader.getAlgorithm().getName()))
-            .keyID(defaultHeader.getKeyId())
-            .generate();
-    return new HsmJwtEncoder(new ImmutableJWKSet<>(new JWKSet(standIn)), defaultHeader, key);
+    JWSSigner signer = new MACSigner(key);
+    signer.getJCAContext().setProvider(hsm());
+    var secretKey = new SigningKey(signer, defaultHeader.getKeyId(), null);
+    return new HsmJwtEncoder(null, secretKey, defaultHeader);
   }
 
-  /** Chooses among several keys that fit a header. Without it, Spring refuses to choose. */
+  /** Chooses among several keys that fit a header. Without it, such a header is refused. */
   public void setJwkSelector(Converter<List<JWK>, JWK> jwkSelector) {
     this.jwkSelector = Objects.requireNonNull(jwkSelector);
   }
@@ -113,80 +116,101 @@ public final class HsmJwtEncoder implements JwtEncoder {
   @Override
   public Jwt encode(JwtEncoderParameters parameters) {
     JwsHeader header = Objects.requireNonNullElse(parameters.getJwsHeader(), defaultHeader);
-    var selection = new Selection();
-    var spring = new NimbusJwtEncoder(selection);
-    Jwt draft = spring.encode(JwtEncoderParameters.from(header, parameters.getClaims()));
-    if (selection.signer == null) {
-      return draft; // Spring has signed with a real key in software.
-    }
-
+    JwtClaimsSet claims = parameters.getClaims();
+    String token;
     try {
-      JWSObject jws = JWSObject.parse(draft.getTokenValue());
-      Base64URL signature = selection.signer.sign(jws.getHeader(), jws.getSigningInput());
-      String token = jws.getParsedParts()[0] + "." + jws.getParsedParts()[1] + "." + signature;
-      return new Jwt(
-          token, draft.getIssuedAt(), draft.getExpiresAt(), draft.getHeaders(), draft.getClaims());
-    } catch (JOSEException | ParseException e) {
-      throw new JwtEncodingException("Cannot sign the JWT in the HSM", e);
+      SigningKey key = secretKey != null ? secretKeyFor(header) : jwkFor(header);
+      header = withIdentifiers(header, key);
+      var jwt = new SignedJWT(toNimbus(header), toNimbus(claims));
+      jwt.sign(key.signer());
+      token = jwt.serialize();
+    } catch (JOSEException | ParseException | RuntimeException e) {
+      throw new JwtEncodingException("Cannot encode the JWT: " + e.getMessage(), e);
     }
+    return new Jwt(
+        token, claims.getIssuedAt(), claims.getExpiresAt(), header.getHeaders(),
+        claims.getClaims());
   }
 
-  /** The source for one token. It gives Spring a stand-in, and keeps the real key's signer. */
-  private final class Selection implements JWKSource<SecurityContext> {
-    private JWSSigner signer;
+  private SigningKey secretKeyFor(JwsHeader header) throws JOSEException {
+    if (!header.getAlgorithm().getName().equals(defaultHeader.getAlgorithm().getName())) {
+      throw new JOSEException("The key has another algorithm");
+    }
+    if (header.getKeyId() != null && !header.getKeyId().equals(secretKey.id())) {
+      throw new JOSEException("The key has another ID");
+    }
+    return secretKey;
+  }
 
-    @Override
-    public List<JWK> get(JWKSelector selector, SecurityContext context) throws KeySourceException {
-      List<JWK> keys = jwkSource.get(selector, context);
-      if (keys.size() > 1 && jwkSelector != null) {
-        keys = List.of(jwkSelector.convert(keys));
-      }
-
-      try {
-        return keys.size() == 1 ? List.of(select(keys.get(0))) : keys;
-      } catch (JOSEException e) {
-        throw new KeySourceException(e.getMessage(), e);
-      }
+  private SigningKey jwkFor(JwsHeader header) throws JOSEException, ParseException {
+    var selector = new JWKSelector(JWKMatcher.forJWSHeader(toNimbus(header)));
+    List<JWK> keys = jwkSource.get(selector, null);
+    if (keys.isEmpty() || (keys.size() > 1 && jwkSelector == null)) {
+      throw new JOSEException(keys.size() + " keys fit the header");
     }
 
-    private JWK select(JWK key) throws JOSEException {
-      if (secretKey != null) {
-        signer = new MACSigner(secretKey);
-        signer.getJCAContext().setProvider(hsm);
-        return key;
-      }
-      if (!isInHsm(key)) {
-        return key;
-      }
+    JWK key = keys.size() == 1 ? keys.get(0) : jwkSelector.convert(keys);
+    return new SigningKey(signerFor(key), key.getKeyID(), key.getX509CertSHA256Thumbprint());
+  }
 
+  private JWSSigner signerFor(JWK key) throws JOSEException {
+    JWSSigner signer = signers.get(key);
+    if (signer == null) {
       signer = new DefaultJWSSignerFactory().createJWSSigner(key);
-      signer.getJCAContext().setProvider(hsm);
-      return standInFor(key);
-    }
-  }
-
-  /** A pair in software has its private number in the member "d". */
-  private static boolean isInHsm(JWK key) {
-    boolean isPair = key instanceof RSAKey || key instanceof ECKey;
-    return isPair && key.isPrivate() && !key.toJSONObject().containsKey("d");
-  }
-
-  /** Returns a software key of the same kind, with the identifiers that go into the header. */
-  private static synchronized JWK standInFor(JWK key) throws JOSEException {
-    String id = key.getKeyID();
-    Base64URL thumbprint = key.getX509CertSHA256Thumbprint();
-
-    if (key instanceof ECKey ec) {
-      if (!ecStandIns.containsKey(ec.getCurve())) {
-        ecStandIns.put(ec.getCurve(), new ECKeyGenerator(ec.getCurve()).generate());
+      // A pair in software has its private number in the member "d".
+      if (key instanceof AsymmetricJWK && !key.toJSONObject().containsKey("d")) {
+        signer.getJCAContext().setProvider(hsm());
       }
-      var builder = new ECKey.Builder(ecStandIns.get(ec.getCurve()));
-      return builder.keyID(id).x509CertSHA256Thumbprint(thumbprint).build();
+      signers.put(key, signer);
     }
+    return signer;
+  }
 
-    if (rsaStandIn == null) {
-      rsaStandIn = new RSAKeyGenerator(RSAKeyGenerator.MIN_KEY_SIZE_BITS).generate();
+  private static JwsHeader withIdentifiers(JwsHeader header, SigningKey key) {
+    JwsHeader.Builder builder = JwsHeader.from(header);
+    if (header.getKeyId() == null && StringUtils.hasText(key.id())) {
+      builder.keyId(key.id());
     }
-    return new RSAKey.Builder(rsaStandIn).keyID(id).x509CertSHA256Thumbprint(thumbprint).build();
+    if (header.getX509SHA256Thumbprint() == null && key.thumbprint() != null) {
+      builder.x509SHA256Thumbprint(key.thumbprint().toString());
+    }
+    return builder.build();
+  }
+
+  private static JWSHeader toNimbus(JwsHeader header) throws ParseException {
+    Map<String, Object> json = new HashMap<>(header.getHeaders());
+    json.put("alg", header.getAlgorithm().getName());
+    json.computeIfPresent("jku", (name, url) -> url.toString());
+    json.computeIfPresent("x5u", (name, url) -> url.toString());
+    json.computeIfPresent("crit", (name, names) -> List.copyOf(header.getCritical()));
+    json.remove("b64"); // A JWT's claims are always encoded.
+    return JWSHeader.parse(json);
+  }
+
+  /** Nimbus leaves out the claims that are null. */
+  private static JWTClaimsSet toNimbus(JwtClaimsSet claims) {
+    var builder = new JWTClaimsSet.Builder();
+    claims.getClaims().forEach(builder::claim);
+    return builder
+        .issuer(Objects.toString(claims.getClaims().get("iss"), null))
+        .subject(textOrNull(claims.getSubject()))
+        .audience(claims.getAudience())
+        .issueTime(dateOrNull(claims.getIssuedAt()))
+        .notBeforeTime(dateOrNull(claims.getNotBefore()))
+        .expirationTime(dateOrNull(claims.getExpiresAt()))
+        .jwtID(textOrNull(claims.getId()))
+        .build();
+  }
+
+  private static String textOrNull(String text) {
+    return StringUtils.hasText(text) ? text : null;
+  }
+
+  private static Date dateOrNull(Instant instant) {
+    return instant == null ? null : Date.from(instant);
+  }
+
+  private static Provider hsm() {
+    return Objects.requireNonNull(Security.getProvider(PROVIDER), "Register CloudHSM first");
   }
 }

@@ -236,6 +236,13 @@ VARIANTS = (
     spring(
         "sign ES256 with a handle", "SpringSecurityTest.signsEs256WithHandle", Result.MAY_FAIL, "provider-by-key-ec"
     ),
+    spring(
+        "sign a long token",
+        "SpringSecurityTest.signsTooLongAToken",
+        Result.FAILS,
+        "too-much-data",
+        message="JwtEncodingException",
+    ),
     jjwt("decrypt A256KW", "JjwtTest.decryptsKeyWrap", Result.FAILS, "null-encoding"),
     auth0(
         "verify a long token",
@@ -262,6 +269,10 @@ def test_the_remedies_for_spring_work_on_the_oldest_boot(compiled, tmp_path):
     classes = ("SpringRemedyTest", "Twins", "HsmJwks", "HsmJwtEncoder")
 
     check_comparison(classes[0], run_with_other_versions(FOLDER / "oldest-boot", classes, compiled, tmp_path))
+
+
+def test_the_encoder_for_spring_does_not_read_the_key_for_each_token(outcomes):
+    assert "attributes-for-each-operation" not in outcomes["SpringRemedyTest.encodesAlike"].findings()
 
 
 @pytest.mark.parametrize("variant", VARIANTS, ids=str)

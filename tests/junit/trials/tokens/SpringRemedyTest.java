@@ -16,13 +16,16 @@ import com.nimbusds.jose.jwk.source.JWKSource;
 import com.nimbusds.jose.proc.SecurityContext;
 import java.net.URI;
 import java.security.KeyException;
+import java.security.Security;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockFilterChain;
@@ -37,6 +40,7 @@ import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtClaimsSet;
 import org.springframework.security.oauth2.jwt.JwtEncoder;
 import org.springframework.security.oauth2.jwt.JwtEncoderParameters;
+import org.springframework.security.oauth2.jwt.JwtEncodingException;
 import org.springframework.security.oauth2.jwt.NimbusJwtDecoder;
 import org.springframework.security.oauth2.jwt.NimbusJwtEncoder;
 import org.springframework.security.oauth2.server.authorization.OAuth2TokenType;
@@ -113,6 +117,56 @@ class SpringRemedyTest {
   }
 
   @Test
+  void writesEachKindOfHeaderAndClaimAlike() throws Exception {
+    JWK jwk = inSoftware("known-rsa");
+    JwsHeader header =
+        header("RS256")
+            .jwk(jwk.toPublicJWK().toJSONObject())
+            .x509Url("https://login.example.com/chain")
+            .x509CertificateChain(List.of(jwk.getX509CertChain().get(0).toString()))
+            .header("x5t", "AAAA")
+            .x509SHA256Thumbprint(jwk.getX509CertSHA256Thumbprint().toString())
+            .contentType("example")
+            .criticalHeader("region", List.of("eu"))
+            .header("b64", false)
+            .build();
+    var full =
+        JwtClaimsSet.from(claims())
+            .audience(List.of("shop", "bank"))
+            .notBefore(Instant.parse("2020-01-01T00:00:00.9Z"))
+            .id("one")
+            .claim("auth_time", new Date(1_600_000_000_000L))
+            .claim("scope", List.of("read", "write"));
+    var empty = JwtClaimsSet.builder().subject("").audience(List.of()).id(" ").claim("name", "");
+    var loose = JwtClaimsSet.builder().claim("sub", 7).claim("aud", "shop").claim("nbf", 1000L);
+
+    for (JwtClaimsSet.Builder claims : List.of(full, empty, loose)) {
+      var parameters = JwtEncoderParameters.from(header, claims.build());
+      Jwt expected = new NimbusJwtEncoder(source(jwk)).encode(parameters);
+      Jwt jwt = new HsmJwtEncoder(source(inHsm("known-rsa"))).encode(parameters);
+
+      assertEquals(expected.getHeaders(), jwt.getHeaders());
+      assertEquals(contentOf(expected), contentOf(jwt));
+      assertSignedBy(jwk, jwt.getTokenValue());
+    }
+  }
+
+  /** There, each key that the encoder made or built for itself would land in the HSM. */
+  @Test
+  void leavesNoKeyIfCloudHsmIsTheFirstProvider() throws Exception {
+    JwtEncoder encoder = new HsmJwtEncoder(source(inHsm("known-rsa"), inHsm("known-ec")));
+
+    Security.removeProvider(Application.HSM.getName());
+    Security.insertProviderAt(Application.HSM, 1);
+    try {
+      Load.assertLeavesNoKey(i -> token(encoder, header(i % 2 == 0 ? "PS256" : "ES256")));
+    } finally {
+      Security.removeProvider(Application.HSM.getName());
+      Security.addProvider(Application.HSM);
+    }
+  }
+
+  @Test
   void refusesAlike() throws Exception {
     assertBothRefuse(header("ES256"), inSoftware("known-rsa"), inHsm("known-rsa"));
     assertBothRefuse(header("ES256"), inSoftware("known-ec384"), inHsm("known-ec384"));
@@ -169,13 +223,29 @@ class SpringRemedyTest {
     Twins.Secret secret = Twins.secret(256);
     JwsHeader header = JwsHeader.with(MacAlgorithm.HS512).build();
     JWK inSoftware = new OctetSequenceKey.Builder(secret.inSoftware()).build();
+    JwtEncoder usual = new NimbusJwtEncoder(source(inSoftware));
+    String label = secret.label();
+
+    assertThrows(JwtEncodingException.class, () -> token(usual, JwsHeader.from(header)));
+    assertThrows(
+        IllegalArgumentException.class, () -> HsmJwtEncoder.withSecretKey(label, 256, header));
+    assertThrows(KeyException.class, () -> HsmJwtEncoder.withSecretKey(label, 512, header));
+  }
+
+  @Test
+  void refusesAHeaderThatDoesNotFitTheMacKey() throws Exception {
+    Twins.Secret secret = Twins.secret(256);
+    var jwk = new OctetSequenceKey.Builder(secret.inSoftware()).algorithm(JWSAlgorithm.HS256);
+    JwtEncoder usual = new NimbusJwtEncoder(source(jwk.keyID("mac").build()));
+    JwsHeader header = JwsHeader.with(MacAlgorithm.HS256).keyId("mac").build();
     JwtEncoder remedy = HsmJwtEncoder.withSecretKey(secret.label(), 256, header);
 
-    Twins.assertBothRefuse(
-        () -> token(new NimbusJwtEncoder(source(inSoftware)), JwsHeader.from(header)),
-        () -> token(remedy, JwsHeader.from(header)));
-    assertThrows(
-        KeyException.class, () -> HsmJwtEncoder.withSecretKey(secret.label(), 512, header));
+    JwsHeader.Builder withoutId = JwsHeader.with(MacAlgorithm.HS256);
+    assertEquals(token(usual, withoutId), token(remedy, withoutId));
+    JwsHeader.Builder otherId = JwsHeader.from(header).keyId("other");
+    for (var other : List.of(otherId, JwsHeader.with(MacAlgorithm.HS512), header("RS256"))) {
+      Twins.assertBothRefuse(() -> token(usual, other), () -> token(remedy, other));
+    }
   }
 
   /** Drives the two classes that the Authorization Server builds from its beans. */
@@ -248,6 +318,11 @@ class SpringRemedyTest {
     return encoder.encode(JwtEncoderParameters.from(header.build(), claims())).getTokenValue();
   }
 
+  private static List<Map<String, Object>> contentOf(Jwt jwt) throws Exception {
+    JWSObject jws = JWSObject.parse(jwt.getTokenValue());
+    return List.of(jws.getHeader().toJSONObject(), jws.getPayload().toJSONObject());
+  }
+
   private static void assertBothRefuse(JwsHeader.Builder header, JWK inSoftware, JWK inHsm) {
     Twins.assertBothRefuse(
         () -> token(new NimbusJwtEncoder(source(inSoftware)), header),
@@ -256,7 +331,7 @@ class SpringRemedyTest {
 
   private static void assertSignedBy(JWK jwk, String token) throws Exception {
     JWSObject jws = JWSObject.parse(token);
-    var verifier = new RSASSAVerifier(jwk.toRSAKey().toRSAPublicKey());
+    var verifier = new RSASSAVerifier(jwk.toRSAKey().toRSAPublicKey(), Set.of("region"));
 
     assertEquals(jwk.getKeyID(), jws.getHeader().getKeyID());
     assertTrue(jws.verify(verifier));

@@ -6,6 +6,7 @@ import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateKey;
 import org.junit.jupiter.api.Test;
+import org.springframework.security.oauth2.jose.jws.MacAlgorithm;
 import org.springframework.security.oauth2.jose.jws.SignatureAlgorithm;
 import org.springframework.security.oauth2.jwt.JwsHeader;
 import org.springframework.security.oauth2.jwt.JwtClaimsSet;
@@ -62,6 +63,15 @@ class SpringSecurityTest {
   @Test
   void signsEs256WithHandle() throws Exception {
     assertSigns(SignatureAlgorithm.ES256, "ec");
+  }
+
+  @Test
+  void signsTooLongAToken() throws Exception {
+    JwsHeader header = JwsHeader.with(MacAlgorithm.HS256).build();
+    JwtEncoder encoder = HsmJwtEncoder.withSecretKey(Twins.secret(256).label(), 256, header);
+
+    var claims = JwtClaimsSet.builder().subject("a".repeat(20_000)).build();
+    encoder.encode(JwtEncoderParameters.from(claims));
   }
 
   /** What the page says of HsmJwtEncoder in place of withKeyPair, which only Boot 4 has. */
