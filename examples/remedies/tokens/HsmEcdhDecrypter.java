@@ -2,6 +2,7 @@ import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWEDecrypterOption;
 import com.nimbusds.jose.JWEHeader;
 import com.nimbusds.jose.crypto.ECDHDecrypter;
+import com.nimbusds.jose.jca.JWEJCAContext;
 import com.nimbusds.jose.util.Base64URL;
 import java.security.Security;
 import java.security.interfaces.ECPrivateKey;
@@ -11,10 +12,11 @@ import javax.crypto.SecretKey;
 
 /**
  * Replaces Nimbus's {@code ECDHDecrypter}, which has one provider for the key agreement and for the
- * AES key wrap after it. Here the HSM does only the agreement, and the JDK's providers do the rest.
+ * AES key wrap after it. Here the HSM does only the agreement.
  *
  * <p>It needs {@code configure-jce --enable-ecdh-without-kdf}, and a key with {@code derive=true}.
- * For Nimbus 9.37, delete the parameters {@code options} and {@code maxLength}.
+ * Before Nimbus 10.10, delete the parameters {@code options} and {@code maxLength}, and the import
+ * of {@code JWEDecrypterOption}.
  */
 public final class HsmEcdhDecrypter extends ECDHDecrypter {
   private final InSoftware inSoftware;
@@ -40,10 +42,19 @@ public final class HsmEcdhDecrypter extends ECDHDecrypter {
     return inSoftware.finish(header, aad, z, encryptedKey, iv, cipherText, tag, maxLength);
   }
 
-  /** A decrypter that names no provider. It never uses the private key. */
-  private static final class InSoftware extends ECDHDecrypter {
+  /** A decrypter for the steps after the agreement. It never uses the private key. */
+  private final class InSoftware extends ECDHDecrypter {
     InSoftware(ECPrivateKey privateKey) throws JOSEException {
       super(privateKey);
+    }
+
+    /** Returns the providers that the caller has named, but not the HSM for the key wrap. */
+    @Override
+    public JWEJCAContext getJCAContext() {
+      JWEJCAContext named = HsmEcdhDecrypter.this.getJCAContext();
+      return new JWEJCAContext(
+          named.getProvider(), null, named.getContentEncryptionProvider(),
+          named.getMACProvider(), named.getSecureRandom());
     }
 
     byte[] finish(

@@ -1,9 +1,12 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.crypto.ECDHDecrypter;
 import io.hsmbridge.junit.CloudHsmTest;
 import io.jsonwebtoken.Jwts;
 import java.security.PrivateKey;
+import java.security.Security;
 import java.security.interfaces.ECPrivateKey;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,19 @@ class EcdhRemedyTest {
     var decrypter = new HsmEcdhDecrypter((ECPrivateKey) pair.inHsm(), Set.of("tenant"), null);
 
     assertEquals(Tokens.SUBJECT, NimbusTest.with(decrypter).subjectOf(token));
+  }
+
+  /** A team may have to use a certified provider. SunEC has no AES, so its use shows. */
+  @Test
+  void keepsTheProviderForTheContentWithNimbus() throws Exception {
+    Twins.Pair pair = Twins.pair("known-ec");
+    String token = Envelopes.byNimbus(pair.publicKey(), "ECDH-ES+A128KW", "A256GCM");
+    var decrypter = new HsmEcdhDecrypter((ECPrivateKey) pair.inHsm());
+
+    decrypter.getJCAContext().setContentEncryptionProvider(Security.getProvider("SunJCE"));
+    assertEquals(Tokens.SUBJECT, NimbusTest.with(decrypter).subjectOf(token));
+    decrypter.getJCAContext().setContentEncryptionProvider(Security.getProvider("SunEC"));
+    assertThrows(JOSEException.class, () -> NimbusTest.with(decrypter).subjectOf(token));
   }
 
   @Test
