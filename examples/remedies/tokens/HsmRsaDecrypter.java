@@ -9,7 +9,8 @@ import java.util.Set;
  * Replaces Nimbus's {@code RSADecrypter}. It decrypts each token's key into memory, as with a key
  * in software, instead of unwrapping it into the HSM. The private key needs {@code decrypt=true}.
  *
- * <p>Name no provider: Nimbus would ask it for {@code AlgorithmParameters}, which AWS lacks.
+ * <p>It needs Nimbus 10.4 or newer. Name no provider: Nimbus would ask it for {@code
+ * AlgorithmParameters}, which AWS lacks.
  */
 public final class HsmRsaDecrypter extends RSADecrypter {
 

@@ -88,6 +88,17 @@ class JjwtRemedyTest {
     assertThrows(JwtException.class, () -> mac.parser().build().parse(token));
   }
 
+  /** What the page says of rotation, for which HsmJjwtMac has nothing. */
+  @Test
+  void takesAMacKeyOfAnyLengthFromAKeyLocator() throws Exception {
+    Twins.Secret weak = Twins.secret(128);
+    String token = token(Jwts.builder().signWith(weak.inHsm(), Jwts.SIG.HS256));
+
+    JwtParser parser = Jwts.parser().keyLocator(header -> weak.inHsm()).build();
+
+    assertEquals(Tokens.SUBJECT, parser.parseSignedClaims(token).getPayload().getSubject());
+  }
+
   @Test
   void decryptsRsaAlike() throws Exception {
     Envelopes.assertOpensAlike(
