@@ -9,6 +9,8 @@ import javax.net.ssl.SSLException;
  * client. Netty then uses the JDK's TLS in place of BoringSSL, which needs the key's bytes.
  *
  * <p>It gives up what only BoringSSL has: {@code enableOcsp}, NPN and {@code OpenSslContextOption}.
+ * To refuse renegotiation as BoringSSL does, start a server with {@code
+ * -Djdk.tls.rejectClientInitiatedRenegotiation=true}.
  */
 public final class NettyJdkTls {
 

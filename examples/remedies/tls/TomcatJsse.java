@@ -1,5 +1,8 @@
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.apache.catalina.connector.Connector;
 import org.apache.tomcat.util.net.SSLHostConfig;
+import org.apache.tomcat.util.net.SSLHostConfig.CertificateVerification;
 import org.apache.tomcat.util.net.jsse.JSSEImplementation;
 
 /**
@@ -13,7 +16,8 @@ import org.apache.tomcat.util.net.jsse.JSSEImplementation;
  * }
  * </pre>
  *
- * <p>It gives up the settings that only OpenSSL reads.
+ * <p>It gives up the settings that only OpenSSL reads. To refuse renegotiation as OpenSSL does,
+ * start Java with {@code -Djdk.tls.rejectClientInitiatedRenegotiation=true}.
  */
 public final class TomcatJsse {
 
@@ -22,13 +26,12 @@ public final class TomcatJsse {
   /**
    * Call this after you have added the connector's hosts, and before Tomcat starts.
    *
-   * @throws IllegalArgumentException if a host has a setting of OpenSSL without which Tomcat could
-   *     admit other clients
+   * @throws IllegalArgumentException if the JDK's TLS could admit other clients than OpenSSL
    */
   public static void configure(Connector connector) {
     for (SSLHostConfig host : connector.findSslHostConfigs()) {
       if (host.getCaCertificateFile() != null || host.getCaCertificatePath() != null) {
-        throw onlyOpenSsl("caCertificateFile and caCertificatePath", "truststoreFile");
+        throw onlyOpenSsl("caCertificateFile and caCertificatePath", "a trust store");
       }
       if (host.getCertificateRevocationListPath() != null) {
         throw onlyOpenSsl("certificateRevocationListPath", "certificateRevocationListFile");
@@ -36,10 +39,25 @@ public final class TomcatJsse {
       if (host.getOpenSslConf() != null) {
         throw onlyOpenSsl("OpenSSLConf", "the attributes of SSLHostConfig");
       }
+      if (host.getCertificateVerification() != CertificateVerification.NONE && !hasTrust(host)) {
+        throw new IllegalArgumentException(
+            "Name a trust store, or the JDK's TLS admits all clients of the JVM's default CAs");
+      }
     }
 
     // The class that has the setter differs between Tomcat 10 and 11.
     connector.setProperty("sslImplementationName", JSSEImplementation.class.getName());
+  }
+
+  private static boolean hasTrust(SSLHostConfig host) {
+    String manager = host.getTrustManagerClassName();
+    try {
+      return (manager != null && !manager.isEmpty())
+          || host.getTruststoreFile() != null
+          || host.getTruststore() != null;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static IllegalArgumentException onlyOpenSsl(String setting, String replacement) {

@@ -153,8 +153,9 @@ def test_tomcats_note_names_the_remedy_although_the_test_has_no_openssl(outcomes
     """Production may have Tomcat Native where the tests do not."""
     remedy = outcomes["TomcatTest.serves"].findings()["null-encoding"]["remedy"]
 
-    assert "Tomcat works without them" in remedy
+    assert "Tomcat works without the key's bytes" in remedy
     assert "JSSEImplementation" in remedy
+    assert "`truststoreFile` and `truststoreType`" in remedy
 
 
 def test_the_page_quotes_real_messages(outcomes):

@@ -3,6 +3,8 @@ import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -13,11 +15,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -103,6 +107,57 @@ record Conduct(Map<String, String> accepted, List<String> suites) {
           assertEquals(isPeer, call(port, context, allowing(VERSIONS.get(i % 2))) != null);
         });
     return null;
+  }
+
+  /** Returns whether a server agrees to a second handshake on one connection. */
+  static boolean renegotiates(int port) throws Exception {
+    var hasAgreed = new AtomicBoolean();
+    SSLContext context = context(Peer.keyManagers());
+
+    try (var socket = (SSLSocket) context.getSocketFactory().createSocket(Peer.HOST, port)) {
+      shakeHands(socket, allowing("TLSv1.2"));
+      socket.getSession().invalidate();
+      socket.addHandshakeCompletedListener(
+          event -> {
+            hasAgreed.set(true);
+            close(socket);
+          });
+
+      try {
+        // Only reading carries the second handshake on.
+        socket.startHandshake();
+        socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+      } catch (SSLException | SocketException ended) {
+        return hasAgreed.get();
+      }
+    }
+    return hasAgreed.get();
+  }
+
+  /** The same for Tomcat, which sends its part of a handshake only along with an answer. */
+  static boolean renegotiatesDuringRequests(int port) throws Exception {
+    try (var socket = (SSLSocket) context(null).getSocketFactory().createSocket(Peer.HOST, port)) {
+      shakeHands(socket, allowing("TLSv1.2"));
+      SSLSession first = socket.getSession();
+      first.invalidate();
+
+      socket.startHandshake();
+      for (int i = 0; i < 10 && socket.getSession() == first; i++) {
+        socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
+        socket.getInputStream().read(new byte[1024]);
+      }
+      return socket.getSession() != first;
+    } catch (SSLException | SocketException refused) {
+      return false;
+    }
+  }
+
+  private static void close(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static Conduct of(End end, Map<String, SSLContext> others) throws Exception {

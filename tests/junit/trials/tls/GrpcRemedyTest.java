@@ -58,6 +58,15 @@ class GrpcRemedyTest {
     assertTrue(configured.cipherSuites().contains(excluded));
   }
 
+  /** The reason for the second option of grpc.options. */
+  @Test
+  void allowsRenegotiation() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    var credentials = NettySslContextServerCredentials.create(GrpcJdkTls.build(server(keys), keys));
+
+    assertTrue(GrpcPeer.whileServing(credentials, Conduct::renegotiates));
+  }
+
   /** The other end of the comparison in {@link GrpcWithoutBoringSslTest}. */
   @Test
   void credentialsWithBoringSslAcceptOnlyPeer() throws Exception {

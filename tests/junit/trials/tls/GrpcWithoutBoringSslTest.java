@@ -1,4 +1,5 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -44,6 +45,7 @@ class GrpcWithoutBoringSslTest {
     Conduct server = GrpcPeer.whileServing(server(keys), Conduct::ofServer);
     Conduct client = Conduct.ofClient(GrpcPeer.connecting(client(keys)));
 
+    assertFalse(GrpcPeer.whileServing(server(keys), Conduct::renegotiates));
     server.assertAcceptsOnlyPeer("h2", Twin.RSA);
     client.assertAcceptsOnlyPeer("h2", Twin.RSA);
     // The server has an RSA key, and the client's peer an EC key.

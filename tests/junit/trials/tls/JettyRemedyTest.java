@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -89,6 +88,14 @@ class JettyRemedyTest {
         });
   }
 
+  @Test
+  void trustStoreNeedsItsOwnType() throws Exception {
+    SslContextFactory.Server factory = mutual(withTwin());
+    factory.setTrustStoreType(null);
+
+    assertThrows(IOException.class, factory::start);
+  }
+
   /** The key manager PKIX searches by itself, so it needs the other remedy. */
   @Test
   void bearsLoadWithPkix() throws Exception {
@@ -139,13 +146,9 @@ class JettyRemedyTest {
 
   private static SslContextFactory.Server mutual(SslContextFactory.Server factory)
       throws Exception {
-    Path file = Path.of("partners.p12").toAbsolutePath();
-    try (OutputStream out = Files.newOutputStream(file)) {
-      Peer.trustStore().store(out, Application.PASSWORD);
-    }
-
     factory.setNeedClientAuth(true);
-    factory.setTrustStorePath(file.toString());
+    factory.setTrustStorePath(Peer.trustStoreFile());
+    factory.setTrustStoreType("JKS");
     factory.setTrustStorePassword("changeit");
     factory.setIncludeCipherSuites(Conduct.CHOSEN_SUITES.toArray(String[]::new));
     return factory;

@@ -2,6 +2,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
@@ -11,6 +12,8 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.KeyManagerFactory;
 import org.junit.jupiter.api.Test;
@@ -70,6 +73,26 @@ class NettyRemedyTest {
 
     assertThrows(IllegalArgumentException.class, () -> NettyJdkTls.build(stapling, keys));
     assertThrows(UnsupportedOperationException.class, () -> NettyJdkTls.build(npn, keys));
+  }
+
+  /** The reason for the option that the manual names. */
+  @Test
+  void allowsRenegotiationUnlikeBoringSsl() throws Exception {
+    SslContext usual = server(Twin.RSA.inSoftware()).build();
+
+    assertFalse(NettyTest.whileServing(usual, Conduct::renegotiates));
+    assertTrue(withServer(Twin.RSA.inHsm(), Conduct::renegotiates));
+  }
+
+  @Test
+  void needsTheJdksNamesOfSuites() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    SslContextBuilder builder =
+        SslContextBuilder.forServer(keys).ciphers(List.of("ECDHE-RSA-AES256-GCM-SHA384"));
+
+    NettyTest.whileServing(
+        NettyJdkTls.build(builder, keys),
+        port -> assertThrows(IOException.class, () -> Peer.call(port, "TLSv1.2")));
   }
 
   /** The builder has a PrivateKey, which the key managers replace. */

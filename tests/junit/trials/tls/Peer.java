@@ -10,11 +10,14 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import javax.net.ssl.KeyManagerFactory;
@@ -149,6 +152,22 @@ final class Peer implements AutoCloseable {
     trusted.setCertificateEntry("known", Twin.root());
     trusted.setCertificateEntry("peer", keyStore("peer").getCertificate("peer"));
     return trusted;
+  }
+
+  /** Returns a JKS file with those certificates, which CloudHSM's keystore cannot read. */
+  static String trustStoreFile() throws Exception {
+    KeyStore trusted = trustStore();
+    KeyStore jks = KeyStore.getInstance("JKS");
+    jks.load(null, null);
+    for (String alias : Collections.list(trusted.aliases())) {
+      jks.setCertificateEntry(alias, trusted.getCertificate(alias));
+    }
+
+    Path file = Path.of("partners.jks").toAbsolutePath();
+    try (OutputStream out = Files.newOutputStream(file)) {
+      jks.store(out, Application.PASSWORD);
+    }
+    return file.toString();
   }
 
   static TrustManagerFactory trustManagers() throws Exception {

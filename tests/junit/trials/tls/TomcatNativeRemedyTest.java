@@ -1,7 +1,10 @@
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -63,6 +66,78 @@ class TomcatNativeRemedyTest {
     }
   }
 
+  /** OpenSSL then trusts nobody, and the JDK all of its default CAs. */
+  @Test
+  void refusesMutualTlsWithoutTrustStore() throws Exception {
+    SSLHostConfig usual = inSoftware();
+    usual.setCertificateVerification("required");
+    assertEquals(Set.of(), conductOf(TomcatTest.connector(usual)).accepted().keySet());
+
+    for (String verification : List.of("required", "optional", "optionalNoCA")) {
+      SSLHostConfig host = TomcatTest.hostInHsm("rsa");
+      host.setCertificateVerification(verification);
+      Connector connector = TomcatTest.connector(host);
+      assertThrows(IllegalArgumentException.class, () -> TomcatJsse.configure(connector));
+
+      host.setTrustManagerClassName("com.example.Partners");
+      assertDoesNotThrow(() -> TomcatJsse.configure(connector));
+
+      // Spring Boot passes its trust store in this way.
+      host.setTrustManagerClassName(null);
+      host.setTrustStore(Peer.trustStore());
+      assertDoesNotThrow(() -> TomcatJsse.configure(connector));
+    }
+  }
+
+  @Test
+  void trustStoreNeedsItsOwnType() throws Exception {
+    SSLHostConfig host = TomcatTest.hostInHsm("rsa");
+    host.setTruststoreFile(Peer.trustStoreFile());
+    assertThrows(IOException.class, host::getTruststore);
+
+    host.getCertificates().forEach(each -> each.setCertificateKeystoreProvider("CloudHSM"));
+    host.setTruststoreType("JKS");
+    assertThrows(IOException.class, host::getTruststore);
+
+    host.setTruststoreProvider("SUN");
+    assertTrue(host.getTruststore().containsAlias("peer"));
+  }
+
+  @Test
+  void differsInRenegotiationAndTls13() throws Exception {
+    SSLHostConfig usual = inSoftware();
+    SSLHostConfig inHsm = TomcatTest.hostInHsm(Twin.RSA.label());
+    usual.setCiphers("ECDHE-RSA-AES256-GCM-SHA384");
+    inHsm.setCiphers("ECDHE-RSA-AES256-GCM-SHA384");
+    Connector remedied = TomcatTest.connector(inHsm);
+    TomcatJsse.configure(remedied);
+
+    TomcatTest.whileServingWithNativeLibrary(
+        TomcatTest.connector(usual),
+        port -> {
+          assertFalse(Conduct.renegotiatesDuringRequests(port));
+          return Peer.call(port, "TLSv1.3");
+        });
+    TomcatTest.whileServingWithNativeLibrary(
+        remedied,
+        port -> {
+          assertTrue(Conduct.renegotiatesDuringRequests(port));
+          return assertThrows(IOException.class, () -> Peer.call(port, "TLSv1.3"));
+        });
+  }
+
+  /** Tomcat asks for the key by its alias, and PKIX knows only aliases of its own. */
+  @Test
+  void findsNoKeyWithPkix() throws Exception {
+    Connector connector = remedied();
+    SSLHostConfig host = connector.findSslHostConfigs()[0];
+    host.setCertificateVerification("none");
+    host.setKeyManagerAlgorithm("PKIX");
+
+    TomcatTest.whileServingWithNativeLibrary(
+        connector, port -> assertThrows(IOException.class, () -> Peer.call(port, "TLSv1.3")));
+  }
+
   private static Connector remedied() throws Exception {
     Connector connector = mutual(TomcatTest.hostInHsm(Twin.RSA.label()));
     TomcatJsse.configure(connector);
@@ -75,7 +150,8 @@ class TomcatNativeRemedyTest {
 
   private static Connector mutual(SSLHostConfig host) throws Exception {
     host.setCertificateVerification("required");
-    host.setTrustStore(Peer.trustStore());
+    host.setTruststoreFile(Peer.trustStoreFile());
+    host.setTruststoreType("JKS");
     host.setCiphers(String.join(",", Conduct.CHOSEN_SUITES));
 
     Connector connector = TomcatTest.connector(host);

@@ -12,7 +12,8 @@ REMEDIES = (
         ("io.grpc.netty.shaded.io.netty.handler.ssl.PemPrivateKey",),
         NO_BYTES,
         "gRPC gives the key's bytes to BoringSSL. With `GrpcSslContexts`, pass your builder to `GrpcJdkTls.build`. "
-        "Otherwise start Java with `-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`, in production too",
+        "Otherwise start Java with the options in `grpc.options`, in production too. They include "
+        "`-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`",
         "grpc",
     ),
     LibraryRemedy(
@@ -35,10 +36,11 @@ REMEDIES = (
     LibraryRemedy(
         ("org.apache.tomcat.util.net.",),
         NO_BYTES,
-        "With the JDK's TLS, Tomcat works without them. With OpenSSL, as in its official image, it does not start: "
-        'give the connector `sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"`, or use '
-        "`TomcatJsse`. Replace any `caCertificateFile` or `caCertificatePath` with `truststoreFile`, because the "
-        "JDK's TLS ignores them",
+        "With the JDK's TLS, Tomcat works without the key's bytes. With OpenSSL, as in its official image, it does not "
+        'start: give the connector `sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"`, or '
+        "use `TomcatJsse`. For mutual TLS, set `truststoreFile` and `truststoreType`: without a trust store, the JDK's "
+        "TLS admits all clients of the JVM's default CAs. It ignores `caCertificateFile`, `caCertificatePath`, "
+        "`certificateRevocationListPath` and `OpenSSLConf`",
         "tomcat",
     ),
     LibraryRemedy(
