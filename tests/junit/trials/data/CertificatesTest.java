@@ -21,9 +21,9 @@ class CertificatesTest {
 
   @Test
   void issuesWithCloudHsm() throws Exception {
-    var rsa = HsmSigners.of("SHA256withRSA", Application.privateKey("rsa"));
+    var rsa = HsmContentSigners.of("SHA256withRSA", Application.privateKey("rsa"));
     issueAndVerify(rsa, "rsa", "SunRsaSign");
-    var ec = HsmSigners.of("SHA256withECDSA", Application.privateKey("ec"));
+    var ec = HsmContentSigners.of("SHA256withECDSA", Application.privateKey("ec"));
     issueAndVerify(ec, "ec", "SunEC");
   }
 

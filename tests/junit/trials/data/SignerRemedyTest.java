@@ -12,7 +12,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 
-/** Compares {@code HsmSigners} with BouncyCastle's provider and a key in software. */
+/** Compares {@code HsmContentSigners} with BouncyCastle's provider and a key in software. */
 class SignerRemedyTest {
 
   @Test
@@ -26,7 +26,7 @@ class SignerRemedyTest {
 
   @Test
   void makesTheSameRsaSignature() throws Exception {
-    var remedy = HsmSigners.of("SHA256withRSA", Application.privateKey("known-rsa"));
+    var remedy = HsmContentSigners.of("SHA256withRSA", Application.privateKey("known-rsa"));
     assertArrayEquals(sign(inSoftware("SHA256withRSA", "known-rsa")), sign(remedy));
   }
 
@@ -39,13 +39,13 @@ class SignerRemedyTest {
           Signature verifier = Signature.getInstance("SHA256withECDSA", "SunEC");
           verifier.initVerify(publicKey);
           verifier.update(Envelopes.CONTENT);
-          assertTrue(verifier.verify(sign(HsmSigners.of("SHA256withECDSA", key))));
-          assertThrows(OperatorCreationException.class, () -> HsmSigners.of("SHA256withRSA", key));
+          assertTrue(verifier.verify(sign(HsmContentSigners.of("SHA256withECDSA", key))));
+          assertThrows(OperatorCreationException.class, () -> HsmContentSigners.of("SHA256withRSA", key));
         });
   }
 
   private static void assertSameAlgorithm(String algorithm, String label) throws Exception {
-    ContentSigner remedy = HsmSigners.of(algorithm, Application.privateKey(label));
+    ContentSigner remedy = HsmContentSigners.of(algorithm, Application.privateKey(label));
     ContentSigner stock = inSoftware(algorithm, label);
     assertEquals(stock.getAlgorithmIdentifier(), remedy.getAlgorithmIdentifier());
     CmsSignatureTest.signAndVerify(remedy, label);

@@ -8,7 +8,7 @@ REMEDIES = (
     LibraryRemedy(
         ("org.bouncycastle.operator.jcajce.JcaContentSignerBuilder",),
         NO_PROVIDER,
-        'Call `setProvider("CloudHSM")` on BouncyCastle\'s `JcaContentSignerBuilder`, as `HsmSigners` does',
+        'Call `setProvider("CloudHSM")` on BouncyCastle\'s `JcaContentSignerBuilder`, as `HsmContentSigners` does',
         "bouncycastle-signers",
     ),
     LibraryRemedy(

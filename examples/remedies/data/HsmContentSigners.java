@@ -9,8 +9,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  *
  * <p>Only the HSM's algorithms are available. Keep your own provider for digests and to verify.
  */
-public final class HsmSigners {
-  private HsmSigners() {}
+public final class HsmContentSigners {
+  private HsmContentSigners() {}
 
   /** Returns a signer for one thread. The algorithm is a name such as {@code SHA256withECDSA}. */
   public static ContentSigner of(String algorithm, PrivateKey key)
