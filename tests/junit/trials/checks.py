@@ -24,7 +24,7 @@ def check_trial(trial: Trial, outcomes: Mapping[str, Outcome]) -> None:
         return
 
     assert usual.trace
-    if trial.result is Result.MAY_FAIL:
+    if trial.result in (Result.MAY_FAIL, Result.DELETES):
         assert usual.trace.startswith(_ONLY_THE_FINDING), usual.trace
     assert trial.finding or trial.message
     assert trial.message in usual.trace

@@ -30,6 +30,7 @@ class Result(StrEnum):
     WORKS = "works"
     MAY_FAIL = "may fail with AWS"  # the library does its work, and the finding fails the test
     FAILS = "fails"
+    DELETES = "**deletes your key**"
 
 
 @dataclass(frozen=True)

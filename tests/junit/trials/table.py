@@ -53,7 +53,7 @@ def _version(artifact: str, jars: list[Path]) -> str:
 def _result(trial: Trial, name: str) -> str:
     if trial.result is Result.WORKS:
         return trial.result
-    is_habit = trial.finding and FINDINGS[trial.finding].effect is Effect.HABIT
+    is_habit = trial.result is Result.FAILS and trial.finding and FINDINGS[trial.finding].effect is Effect.HABIT
     words = "harms under load" if is_habit else trial.result
     return f"{words}: [{'remedy' if trial.remedied else 'no remedy'}](remedies/{name}.md#{trial.section})"
 

@@ -55,6 +55,15 @@ TRIALS = (
     Trial(
         "Santuario",
         "xmlsec",
+        "sign with its streaming code",
+        "SantuarioTest.signsAStream",
+        Result.DELETES,
+        finding="library-deletes-key",
+        section="signing-with-santuarios-streaming-code",
+    ),
+    Trial(
+        "Santuario",
+        "xmlsec",
         "decrypt many documents",
         "SantuarioTest.decryptsManyDocuments",
         Result.FAILS,

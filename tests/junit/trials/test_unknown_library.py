@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.programs, needs("mvn")]
 FOLDER = HERE / "unknown"
 FILE = (FOLDER / "hsmbridge.properties").read_text()
 HEADING = "What the HSM saw. It may or may not be the cause of this failure."
-NESTED = ("Insistent", "Unrelated", "QuietStart", "FailedSetUp", "FailedContext", "ChainAddedLater")
+NESTED = ("Deletions", "Insistent", "Unrelated", "QuietStart", "FailedSetUp", "FailedContext", "ChainAddedLater")
 
 CODEC = r"org\.acme\.codec\.Codec\.encode\(Codec\.java:\d+\)"
 OWN = r"\(ClueCases\.java:\d+\)"
@@ -108,6 +108,18 @@ def test_an_unwrap_that_is_refused_for_its_length_has_a_remedy(run):
 
     assert "would have 512 bits" in trace
     assert "Remedy: Make the library decrypt the data key instead of unwrapping it" in trace
+
+
+def test_only_a_librarys_deletion_of_a_persistent_key_in_use_is_a_finding(run):
+    (trace,) = run.traces["ClueCases$Deletions.byTheLibrary"]
+
+    assert "(library-deletes-key)" in trace
+    assert run.marks("ClueCases$Deletions.") == {
+        "byTheLibrary": "F",
+        "byTheTeam": ".",
+        "ofASessionKey": ".",
+        "ofAnUnusedKey": ".",
+    }
 
 
 def test_the_log_warns_once_that_a_key_has_no_bytes(run):

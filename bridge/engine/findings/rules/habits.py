@@ -79,6 +79,16 @@ RULES = (
         pages={Way.PKCS11: guide("pkcs11-mechanisms")},
     ),
     FindingRule(
+        name="library-deletes-key",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="works with a persistent key, and a library then calls its `destroy`",
+        at_aws="that deletes the key from the cluster, although in software it only wipes a copy",
+        remedy="Unless the key should go, keep it from that part of the library. A key with `destroyable=false` cannot "
+        "be deleted",
+        source=guide("alternative-keystore_5"),
+    ),
+    FindingRule(
         name="shared-by-threads",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,

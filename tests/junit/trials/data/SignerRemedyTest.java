@@ -40,7 +40,8 @@ class SignerRemedyTest {
           verifier.initVerify(publicKey);
           verifier.update(Envelopes.CONTENT);
           assertTrue(verifier.verify(sign(HsmContentSigners.of("SHA256withECDSA", key))));
-          assertThrows(OperatorCreationException.class, () -> HsmContentSigners.of("SHA256withRSA", key));
+          assertThrows(
+              OperatorCreationException.class, () -> HsmContentSigners.of("SHA256withRSA", key));
         });
   }
 

@@ -1,13 +1,24 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.io.OutputStream;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import javax.xml.crypto.dsig.SignatureMethod;
+import javax.xml.namespace.QName;
+import javax.xml.stream.XMLStreamWriter;
 import org.apache.xml.security.Init;
+import org.apache.xml.security.algorithms.JCEMapper;
 import org.apache.xml.security.algorithms.MessageDigestAlgorithm;
 import org.apache.xml.security.encryption.XMLCipher;
 import org.apache.xml.security.signature.XMLSignature;
+import org.apache.xml.security.stax.ext.SecurePart;
+import org.apache.xml.security.stax.ext.XMLSec;
+import org.apache.xml.security.stax.ext.XMLSecurityConstants;
+import org.apache.xml.security.stax.ext.XMLSecurityProperties;
 import org.apache.xml.security.transforms.Transforms;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
@@ -20,6 +31,11 @@ class SantuarioTest {
   @BeforeAll
   static void start() {
     Init.init();
+  }
+
+  @AfterEach
+  void restoreTheNamesThatTheStreamingCodeHasReplaced() {
+    JCEMapper.registerDefaultAlgorithms();
   }
 
   @Test
@@ -38,6 +54,26 @@ class SantuarioTest {
   void signsWithEc() throws Exception {
     Document document = Xml.order("book");
     sign(new XMLSignature(document, "", XMLSignature.ALGO_ID_SIGNATURE_ECDSA_SHA256), "ec");
+  }
+
+  @Test
+  void signsAStream() throws Exception {
+    var properties = new XMLSecurityProperties();
+    properties.addAction(XMLSecurityConstants.SIGNATURE);
+    properties.setSignatureAlgorithm(SignatureMethod.RSA_SHA256);
+    properties.setSignatureKey(Application.privateKey("streaming"));
+    properties.setSignatureCerts(new X509Certificate[] {Application.certificate("streaming")});
+    properties.addSignaturePart(new SecurePart(new QName("item"), SecurePart.Modifier.Element));
+
+    XMLStreamWriter writer =
+        XMLSec.getOutboundXMLSec(properties)
+            .processOutMessage(OutputStream.nullOutputStream(), "UTF-8");
+    writer.writeStartElement("order");
+    writer.writeEmptyElement("item");
+    writer.writeEndElement();
+    writer.close();
+
+    assertNull(Application.privateKey("streaming"));
   }
 
   @Test

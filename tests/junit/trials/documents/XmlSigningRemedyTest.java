@@ -1,11 +1,8 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.hsmbridge.testing.TestHsm;
-import java.io.OutputStream;
 import java.security.Provider;
 import java.security.Security;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,16 +10,8 @@ import javax.xml.crypto.dsig.CanonicalizationMethod;
 import javax.xml.crypto.dsig.SignatureMethod;
 import javax.xml.crypto.dsig.dom.DOMSignContext;
 import javax.xml.crypto.dsig.keyinfo.KeyInfoFactory;
-import javax.xml.namespace.QName;
-import javax.xml.stream.XMLStreamWriter;
 import org.apache.xml.security.Init;
-import org.apache.xml.security.algorithms.JCEMapper;
 import org.apache.xml.security.signature.XMLSignature;
-import org.apache.xml.security.stax.ext.SecurePart;
-import org.apache.xml.security.stax.ext.XMLSec;
-import org.apache.xml.security.stax.ext.XMLSecurityConstants;
-import org.apache.xml.security.stax.ext.XMLSecurityProperties;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
@@ -46,11 +35,6 @@ class XmlSigningRemedyTest {
   @BeforeAll
   static void start() {
     Init.init();
-  }
-
-  @AfterAll
-  static void restoreTheNamesThatTheStreamingCodeHasReplaced() {
-    JCEMapper.registerDefaultAlgorithms();
   }
 
   @Test
@@ -102,27 +86,6 @@ class XmlSigningRemedyTest {
     assertEquals(
         Xml.withoutSignatureValue(signWithJdk(key, method, null)),
         Xml.withoutSignatureValue(signWithJdk(swapped, method, software)));
-  }
-
-  /** The page warns of this, and there is no remedy. */
-  @Test
-  void streamingSignatureDeletesThePrivateKey() throws Exception {
-    var properties = new XMLSecurityProperties();
-    properties.addAction(XMLSecurityConstants.SIGNATURE);
-    properties.setSignatureAlgorithm(SignatureMethod.RSA_SHA256);
-    properties.setSignatureKey(Application.privateKey("streaming"));
-    properties.setSignatureCerts(new X509Certificate[] {Application.certificate("streaming")});
-    properties.addSignaturePart(new SecurePart(new QName("item"), SecurePart.Modifier.Element));
-
-    XMLStreamWriter writer =
-        XMLSec.getOutboundXMLSec(properties)
-            .processOutMessage(OutputStream.nullOutputStream(), "UTF-8");
-    writer.writeStartElement("order");
-    writer.writeEmptyElement("item");
-    writer.writeEndElement();
-    writer.close();
-
-    assertNull(Application.privateKey("streaming"));
   }
 
   private static void assertSignsTheSame(Signer signer) throws Exception {

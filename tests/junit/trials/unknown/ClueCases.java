@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.junit.CloudHsmTest;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
@@ -19,6 +21,8 @@ import java.security.Security;
 import java.util.List;
 import java.util.Map;
 import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
+import javax.crypto.SecretKey;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509KeyManager;
 import org.acme.vault.Vault;
@@ -182,6 +186,44 @@ class ClueCases {
       keys.setKeyEntry("payroll-signer", key("payroll-signer"), null, chain);
       KeyManagerFactory.getInstance("SunX509").init(keys, null);
       fail("another reason");
+    }
+  }
+
+  static class Deletions {
+    @Test
+    void byTheLibrary() throws Exception {
+      Vault.wipe(used(newKey("first", true)));
+    }
+
+    @Test
+    void byTheTeam() throws Exception {
+      used(newKey("second", true)).destroy();
+    }
+
+    @Test
+    void ofASessionKey() throws Exception {
+      Vault.wipe(used(newKey("third", false)));
+    }
+
+    @Test
+    void ofAnUnusedKey() throws Exception {
+      Vault.wipe(newKey("fourth", true));
+    }
+
+    private static SecretKey newKey(String label, boolean isPersistent) throws Exception {
+      withoutFile();
+      var attributes = new KeyAttributesMap();
+      attributes.put(KeyAttribute.LABEL, label);
+      attributes.put(KeyAttribute.SIZE, 256);
+      attributes.put(KeyAttribute.TOKEN, isPersistent);
+      KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
+      generator.init(attributes);
+      return generator.generateKey();
+    }
+
+    private static SecretKey used(SecretKey key) {
+      Vault.sealQuietly(key);
+      return key;
     }
   }
 

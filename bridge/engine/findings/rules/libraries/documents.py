@@ -43,6 +43,12 @@ REMEDIES = (
         "decrypting-with-santuario",
     ),
     LibraryRemedy(
+        ("org.apache.xml.security.stax.",),
+        ("library-deletes-key",),
+        "Santuario's streaming code deletes the key after each signature. Sign with its DOM code",
+        "signing-with-santuarios-streaming-code",
+    ),
+    LibraryRemedy(
         ("eu.europa.esig.dss.token.",),
         NO_PROVIDER,
         "Use `HsmSignatureToken` as DSS's token. It names the provider CloudHSM",

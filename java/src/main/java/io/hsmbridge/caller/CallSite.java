@@ -62,6 +62,11 @@ public final class CallSite {
     return where().text(KeyOrigin.UNKNOWN);
   }
 
+  /** Returns whether a library has made the call, and not the team's own code. */
+  public boolean isInLibrary() {
+    return where().isInLibrary(KeyOrigin.ofThread());
+  }
+
   Place where() {
     if (place == null) {
       place = new Place(frames);

@@ -70,6 +70,10 @@ final class Place {
         || calls.stream().noneMatch(frame -> Team.domainOf(frame).equals(origin.domain()));
   }
 
+  boolean isInLibrary(KeyOrigin origin) {
+    return !calls.isEmpty() && (isAway(origin) || ownIndex() > 0);
+  }
+
   /** Returns the beginning of the package of the test or the main class; empty without one. */
   String domain() {
     return calls.isEmpty() ? "" : Team.domainOf(calls.get(calls.size() - 1));

@@ -1,6 +1,7 @@
 package io.hsmbridge.key;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.KeyOrigin;
 import io.hsmbridge.caller.KeyWithOrigin;
 import io.hsmbridge.connection.Connection;
@@ -50,6 +51,7 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
   private final transient long handle;
   private final transient Object parameterSet;
   private transient volatile String label;
+  private transient volatile boolean hasWorked;
   private transient volatile boolean destroyed;
 
   protected HsmKey(
@@ -97,6 +99,7 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
    * @param service such as {@code Signature}
    */
   public final void noteWork(String service) {
+    hasWorked = true;
     connection.observer().workedWith(handle, service);
   }
 
@@ -199,13 +202,21 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
           new DestroyFailedException("The " + this + " is destroyed already."));
     }
     try {
+      boolean isLostToLibrary = hasWorked && CallSite.current().isInLibrary() && isPersistent();
       connection.engine().destroy(handle);
       destroyed = true;
+      if (isLostToLibrary) {
+        connection.recordFinding("library-deletes-key", "");
+      }
       connection.observer().settledEntry(handle);
     } catch (HsmException e) {
       destroyed = e.isMissingKey();
       throw ExceptionMapping.destroy(e);
     }
+  }
+
+  private boolean isPersistent() {
+    return Values.flag(connection.engine().attributes(handle), Attributes.TOKEN);
   }
 
   @Override

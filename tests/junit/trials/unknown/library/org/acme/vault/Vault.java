@@ -12,6 +12,8 @@ import java.util.concurrent.FutureTask;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
+import javax.security.auth.DestroyFailedException;
+import javax.security.auth.Destroyable;
 import org.acme.codec.Codec;
 
 /** A library of which hsmbridge knows nothing. Like real ones, it hides why it fails. */
@@ -67,6 +69,10 @@ public final class Vault {
     } catch (ClassCastException e) {
       throw new IllegalStateException("The wallet is damaged", e);
     }
+  }
+
+  public static void wipe(Destroyable key) throws DestroyFailedException {
+    key.destroy();
   }
 
   /** Asks for the bytes at each step, and fails in the end. */
