@@ -16,7 +16,7 @@ def link(page: str) -> str:
     if os.environ.get("HSMBRIDGE_CONTAINER"):
         # The reader is outside, and a test's container is gone by the time that they read its report.
         unpack = f"docker run --rm --entrypoint tar hsmbridge -cC {_PACKAGE} {_CARRIED} | tar -x"
-        return f"{_CARRIED}/{page}, which `{unpack}` unpacks"
+        return f"{_CARRIED}/{page} (unpack it with `{unpack}`)"
 
     root = _PACKAGE / _CARRIED if (_PACKAGE / _CARRIED).is_dir() else _PACKAGE.parent
     return f"{root.as_uri()}/{page}"

@@ -134,7 +134,7 @@ def _unknown_key(line: Line, key: str, *, has_value: bool) -> HsmError:
     # Any other text may be a password that has slipped into a line of its own.
     is_misspelt = has_value and (meant.endswith(stem) or difflib.SequenceMatcher(None, stem, meant).ratio() > 0.5)
     cause = f'There is no key "{key[:_MAX_KEY_LENGTH]}".' if is_misspelt else "There is no such key."
-    advice = f"The nearest is {setting.key} (see {link('docs/reference/settings.md#all-settings')})."
+    advice = f"The nearest is {setting.key}, and {link('docs/reference/settings.md#all-settings')} lists all."
     return line.error(f"{cause} {advice}", setting.example)
 
 

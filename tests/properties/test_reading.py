@@ -431,4 +431,4 @@ def test_all_examples_of_the_table_are_read(save):
 
 
 def test_an_unknown_key_points_to_the_table(save):
-    assert "/docs/reference/settings.md#all-settings)." in refusal(save("cluster-mode = fips"))
+    assert "/docs/reference/settings.md#all-settings lists all." in refusal(save("cluster-mode = fips"))

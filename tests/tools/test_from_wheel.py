@@ -114,4 +114,4 @@ def test_a_container_says_how_to_unpack_the_page(installed, tmp_path):
     in_image = command.replace("docker run --rm --entrypoint tar hsmbridge", "tar")
     subprocess.run(["sh", "-c", in_image], cwd=tmp_path, check=True)
 
-    assert (tmp_path / page.partition(",")[0]).read_bytes() == (ROOT / "docs/first-steps.md").read_bytes()
+    assert (tmp_path / page.split()[0]).read_bytes() == (ROOT / "docs/first-steps.md").read_bytes()
