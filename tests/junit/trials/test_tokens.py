@@ -219,6 +219,17 @@ TRIALS = (
 
 # The manual says these too, but they have no row of their own.
 VARIANTS = (
+    *(
+        library(
+            "decrypt RSA-OAEP-256 with A256CBC-HS512",
+            f"{name}Test.decryptsRsaWithLongKey",
+            Result.FAILS,
+            "unsupported-key",
+            f"{name}RemedyTest.decryptsRsaAlike",
+            f"{name.lower()}-with-rsa-oaep",
+        )
+        for library, name in ((nimbus, "Nimbus"), (jjwt, "Jjwt"), (jose4j, "Jose4j"))
+    ),
     nimbus("JWK.load", "NimbusTest.loadsJwk", Result.FAILS, "null-encoding"),
     nimbus("RSAKey.load", "NimbusTest.loadsRsaKey", Result.FAILS, "null-encoding"),
     nimbus("ECKey.load", "NimbusTest.loadsEcKey", Result.FAILS, "null-encoding"),

@@ -1,3 +1,4 @@
+import com.nimbusds.jose.EncryptionMethod;
 import io.jsonwebtoken.JwtBuilder;
 import io.jsonwebtoken.JwtParser;
 import io.jsonwebtoken.Jwts;
@@ -48,6 +49,12 @@ class JjwtTest {
   void decryptsRsa() throws Exception {
     JwtParser parser = Jwts.parser().decryptWith(Application.privateKey("rsa")).build();
     Tokens.assertDecrypts("RSA-OAEP-256", with(parser));
+  }
+
+  @Test
+  void decryptsRsaWithLongKey() throws Exception {
+    JwtParser parser = Jwts.parser().decryptWith(Application.privateKey("rsa")).build();
+    Tokens.assertDecrypts("RSA-OAEP-256", EncryptionMethod.A256CBC_HS512, with(parser));
   }
 
   @Test

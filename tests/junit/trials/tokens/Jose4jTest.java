@@ -1,3 +1,4 @@
+import com.nimbusds.jose.EncryptionMethod;
 import java.security.Key;
 import org.jose4j.jwe.JsonWebEncryption;
 import org.jose4j.jwk.JsonWebKey;
@@ -38,6 +39,12 @@ class Jose4jTest {
   @Test
   void decryptsRsa() throws Exception {
     Tokens.assertDecrypts("RSA-OAEP-256", with(Application.privateKey("rsa")));
+  }
+
+  @Test
+  void decryptsRsaWithLongKey() throws Exception {
+    var decryption = with(Application.privateKey("rsa"));
+    Tokens.assertDecrypts("RSA-OAEP-256", EncryptionMethod.A256CBC_HS512, decryption);
   }
 
   @Test

@@ -91,6 +91,12 @@ class NimbusTest {
   }
 
   @Test
+  void decryptsRsaWithLongKey() throws Exception {
+    JWEDecrypter decrypter = new RSADecrypter(Application.privateKey("rsa"));
+    Tokens.assertDecrypts("RSA-OAEP-256", EncryptionMethod.A256CBC_HS512, with(decrypter));
+  }
+
+  @Test
   void decryptsEcdh() throws Exception {
     JWEDecrypter decrypter = new ECDHDecrypter((ECPrivateKey) Application.privateKey("ec"));
     Tokens.assertDecrypts("ECDH-ES", with(decrypter));

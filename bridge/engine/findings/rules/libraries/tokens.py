@@ -26,7 +26,7 @@ REMEDIES = (
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.impl.RSA_OAEP", "com.nimbusds.jose.crypto.impl.CompositeKey"),
-        NO_BYTES + LEAKED_KEYS,
+        (*NO_BYTES, *LEAKED_KEYS, "unsupported-key"),
         "Use `HsmRsaDecrypter` in place of Nimbus's `RSADecrypter`",
         "nimbus-with-rsa-oaep",
     ),
@@ -62,6 +62,12 @@ REMEDIES = (
         "jjwt-with-rsa-oaep",
     ),
     LibraryRemedy(
+        ("io.jsonwebtoken.impl.security.DefaultRsaKeyAlgorithm",),
+        (*LEAKED_KEYS, "unsupported-key"),
+        "Use `HsmRsaOaep.parser` in place of `Jwts.parser`. It decrypts the token's key instead of unwrapping it",
+        "jjwt-with-rsa-oaep",
+    ),
+    LibraryRemedy(
         ("com.auth0.jwt.",),
         ("key-in-other-provider",),
         "java-jwt has no option for a provider. Wrap its `Algorithm` in `HsmSignature`",
@@ -78,6 +84,13 @@ REMEDIES = (
         NO_PROVIDER,
         "Give jose4j the provider CloudHSM: pass `HsmJose4j.forSigning()` to `setProviderContext`",
         "jose4j-with-ps256-or-es256",
+    ),
+    LibraryRemedy(
+        ("org.jose4j.jwe.WrappingKeyManagementAlgorithm",),
+        (*LEAKED_KEYS, "unsupported-key"),
+        "Pass `HsmJose4j.forDecrypting()` to `setProviderContext`. With its `KeyDecipherMode.DECRYPT`, jose4j decrypts "
+        "the token's key instead of unwrapping it",
+        "jose4j-with-rsa-oaep",
     ),
     LibraryRemedy(
         ("org.jose4j.jwe.",),
