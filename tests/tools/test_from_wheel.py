@@ -10,7 +10,7 @@ import sysconfig
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from pathlib import Path
-from urllib.parse import urljoin
+from urllib.parse import urljoin, urlsplit
 from urllib.request import urlopen
 
 import pytest
@@ -38,9 +38,9 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A new environment with the wheel. It borrows the dependencies from this one, without its editable hsmbridge."""
     tmp_path = tmp_path_factory.mktemp("wheel")
     source = tmp_path / "source"
-    for folder in ("bridge", "docs", "examples/remedies", "java"):
+    for folder in ("bridge", "docs", "examples/remedies", "examples/tomcat", "java"):
         shutil.copytree(ROOT / folder, source / folder, ignore=shutil.ignore_patterns("__pycache__", "build"))
-    for file in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
+    for file in ("pyproject.toml", "CHANGELOG.md", "README.md", "LICENSE", ".gitignore"):
         shutil.copy(ROOT / file, source)
     subprocess.run([sys.executable, "-m", "hatchling", "build", "--target=wheel"], cwd=source, check=True)
 
@@ -99,14 +99,17 @@ def link_of(installed: Path, page: str, **variables: str) -> str:
     return subprocess.check_output([installed / "bin/python", "-Ic", program], env=variables, text=True)
 
 
-def test_a_printed_link_opens_the_wheels_own_page_and_its_remedies(installed):
-    address = link_of(installed, "docs/java/remedies/tls.md#jetty")
+@pytest.mark.parametrize(
+    "name", ["libraries", "remedies/tokens", "remedies/tls", "remedies/documents", "remedies/data"]
+)
+def test_a_printed_link_opens_the_wheels_own_page_and_all_that_it_links(installed, name):
+    address = link_of(installed, f"docs/java/{name}.md#section")
     with urlopen(address) as page:  # noqa: S310
-        (remedy,) = set(re.findall(r"\(([./]*examples/remedies/tls/HsmSslContextFactory.java)\)", page.read().decode()))
+        targets = {urljoin(address, each) for each in re.findall(r"\]\(([^):]+)\)", page.read().decode())}
 
     assert address.startswith(installed.as_uri())
-    with urlopen(urljoin(address, remedy)) as file:  # noqa: S310
-        assert file.read() == (ROOT / "examples/remedies/tls/HsmSslContextFactory.java").read_bytes()
+    assert any("/examples/remedies/" in each for each in targets)
+    assert [each for each in targets if not Path(urlsplit(each).path).exists()] == []
 
 
 def test_a_container_says_how_to_unpack_the_page(installed, tmp_path):

@@ -17,8 +17,16 @@ from runtime_builder.build import build
 from runtime_builder.contents import ROOT, BuildError, run
 from runtime_builder.platforms import BY_CLASSIFIER, Platform
 
-_SOURCE_FILES = ("LICENSE", "README.md", "pyproject.toml", "java/build_jar.py", "java/pypi_page.py")
-_SOURCE_FOLDERS = ("bridge", "docs", "examples/remedies", "java/src/main", "java/src/probe", "java/src/speed")
+_SOURCE_FILES = ("CHANGELOG.md", "LICENSE", "README.md", "pyproject.toml", "java/build_jar.py", "java/pypi_page.py")
+_SOURCE_FOLDERS = (
+    "bridge",
+    "docs",
+    "examples/remedies",
+    "examples/tomcat",
+    "java/src/main",
+    "java/src/probe",
+    "java/src/speed",
+)
 
 
 def build_artifact(target: Platform, jar: Path, cache: Path | None = None) -> None:
