@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
@@ -289,7 +290,9 @@ def _rest(count: int) -> Iterator[str]:
 
 
 def _wrap(text: str, indent: str = "    ") -> list[str]:
-    """Wrap text, but never inside an address."""
-    return textwrap.wrap(
-        text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False
+    """Wrap text, but never inside an address, or inside a command that users copy."""
+    unbroken = re.sub(r"`[^`]*`", lambda code: code[0].replace(" ", "\0"), text)
+    wrapped = textwrap.wrap(
+        unbroken, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False
     )
+    return [line.replace("\0", " ") for line in wrapped]
