@@ -23,10 +23,11 @@ _MAX_EARLIER = 3
 _MAX_PLACES = 3
 _MAX_CLUES = 5  # at one place
 
-# A dot after the name makes it a frame or a method. HotSpot says "cast to class X", and `Class.cast` "cast Y to X".
+# HotSpot says "cast to class X", and `Class.cast` "cast Y to X". A sign after the name shows a method of the key,
+# a list of parameters, or an assertion.
 _KEY_CLASS = re.compile(
     r"(?P<target>(?:cast to class|cast (?!com\.amazonaws\.)\S+ to) )?"
-    r"com\.amazonaws\.cloudhsm\.jce\.provider\.(?P<name>CloudHsm\w*Key)\b(?!\.\S)"
+    r"com\.amazonaws\.cloudhsm\.jce\.provider\.(?P<name>CloudHsm\w*Key)\b(?!\.\S|[,)>])"
 )
 
 _ByPlace = Mapping[str, Counter[Observation]]
@@ -130,6 +131,9 @@ def _about_key_class(failure: str) -> Iterator[str]:
     if named["target"]:
         yield f"- A key that is not in the HSM was cast to `{named['name']}`."
         yield "  Remedy: Get the key from CloudHSM's keystore. A certificate's public key is in software."
+    elif named["name"].endswith("PublicKey"):
+        yield f"- `{named['name']}` is a key in the HSM. It is of no library's own class."
+        yield "  Remedy: Pass its `getEncoded()` to the `KeyFactory` of the library's provider, and use that copy."
     else:
         yield f"- `{named['name']}` is a key in the HSM. It is of no library's own class, and has no secret numbers."
         yield (

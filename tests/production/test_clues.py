@@ -223,6 +223,7 @@ OURS = "com.amazonaws.cloudhsm.jce.provider.CloudHsmEcPrivateKey"
         (f"Cannot cast {OURS} to org.acme.SoftKey", "`CloudHsmEcPrivateKey` is a key in"),
         (f"Unsupported type of key: {OURS}.", "`CloudHsmEcPrivateKey` is a key in"),
         (f"class sun.security.ec.ECPrivateKeyImpl cannot be cast to class {OURS} (sun", "not in the HSM was cast"),
+        (f"Cannot cast {OURS.replace('Private', 'Public')} to org.acme.SoftKey", "Pass its `getEncoded()`"),
         (f"Cannot cast sun.security.ec.ECPrivateKeyImpl to {OURS}", "not in the HSM was cast"),
     ],
 )
@@ -230,5 +231,8 @@ def test_a_failure_that_names_the_class_of_a_key_is_a_clue(failure, clue):
     assert clue in ClueLog().text("shop.ATest.first", failure, {}, ())
 
 
-def test_a_method_of_a_key_is_no_such_clue():
-    assert ClueLog().text("shop.ATest.first", f'the return value of "{OURS}.getS()" is null', {}, ()) == ""
+@pytest.mark.parametrize(
+    "failure", [f'the return value of "{OURS}.getS()" is null', f"No overloads for sign({OURS})", f"expected: <{OURS}>"]
+)
+def test_another_mention_of_that_class_is_no_clue(failure):
+    assert ClueLog().text("shop.ATest.first", failure, {}, ()) == ""
