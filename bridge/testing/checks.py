@@ -8,7 +8,6 @@ from dataclasses import dataclass
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.declarations import Reasons
@@ -47,7 +46,7 @@ class Failure:
 
     def _acceptable(self) -> list[str]:
         """Return the names that a team may want to accept. A loss of data is never harmless."""
-        return [name for name in self.names if FINDINGS[name].effect is not Effect.LOSS]
+        return [name for name in self.names if not FINDINGS[name].loses_data]
 
     def as_answer(self) -> dict[str, str]:
         """Return the failure for a test in another language, with a line for each item of a list."""

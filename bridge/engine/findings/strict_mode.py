@@ -170,7 +170,9 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str, plac
 
     if rule.text:
         message = f"{rule.text.format(detail)}. {message}"
-    return HsmError(rule.code, f"{message} {_how_to_allow(name)}", finding=name, is_recorded=True)
+    if not rule.loses_data:
+        message = f"{message} {_how_to_allow(name)}"
+    return HsmError(rule.code, message, finding=name, is_recorded=True)
 
 
 def _how_to_allow(name: str) -> str:

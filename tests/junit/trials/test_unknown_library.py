@@ -96,11 +96,20 @@ def test_a_cast_of_the_key_has_a_clue_also_as_the_cause_of_another_error(run):
     assert f"your own signer or cipher (see {link('docs/java/libraries.md#a-library-casts-the-key')})" in clue
 
 
-def test_a_lost_data_key_has_a_remedy_for_the_iv_and_cannot_be_harmless(run):
+def test_a_lost_data_key_has_a_remedy_for_the_iv(run):
     (trace,) = run.traces["ClueCases.storesItsOwnIv"]
 
     assert re.search(r"Remedy: .* your own keyring .* `getIV\(\)`", trace), trace
-    assert "accept" not in trace.lower()
+
+
+@pytest.mark.parametrize(
+    ("test", "finding"), [("storesItsOwnIv", "gcm-iv-not-read"), ("streamsHalfABlock", "swallowed-refusal")]
+)
+def test_a_loss_of_data_is_not_offered_to_be_accepted(run, test, finding):
+    (trace,) = run.traces[f"ClueCases.{test}"]
+
+    assert finding in trace
+    assert not re.search(r"accept[ .]|AcceptFinding", trace), trace
 
 
 def test_an_unwrap_that_is_refused_for_its_length_has_a_remedy(run):
@@ -110,7 +119,7 @@ def test_an_unwrap_that_is_refused_for_its_length_has_a_remedy(run):
     assert "Remedy: Make the library decrypt the data key instead of unwrapping it" in trace
 
 
-def test_only_a_librarys_deletion_of_a_persistent_key_in_use_is_a_finding(run):
+def test_only_a_librarys_deletion_of_a_persistent_key_is_a_finding(run):
     (trace,) = run.traces["ClueCases$Deletions.byTheLibrary"]
 
     assert "(library-deletes-key)" in trace
@@ -118,7 +127,7 @@ def test_only_a_librarys_deletion_of_a_persistent_key_in_use_is_a_finding(run):
         "byTheLibrary": "F",
         "byTheTeam": ".",
         "ofASessionKey": ".",
-        "ofAnUnusedKey": ".",
+        "byTheTeamsReference": ".",
     }
 
 

@@ -63,8 +63,8 @@ ANSWERS = {
     "ServiceRequest.isFirstTrial": {"first trial": True, "later trial": False},
 }
 
-NO_QUESTIONS = {"KeyOrigin.at", "KeyOrigin.workWith", "Team.noteCreatorOfProvider"}
-"""These keep something for later places, which tests/junit/trials/test_unknown_library.py checks on each JDK."""
+NO_QUESTIONS = {"CallSite.isCalledByLibrary", "KeyOrigin.at", "KeyOrigin.workWith", "Team.noteCreatorOfProvider"}
+"""These need a team and a library, so tests/junit/trials/test_unknown_library.py checks them on each JDK."""
 
 
 def java(folder: Path, *arguments: str, given: str = "") -> str:

@@ -66,6 +66,7 @@ RULES = (
     FindingRule(
         name="gcm-iv-not-read",
         effect=Effect.LOSS,
+        loses_data=True,
         evidence=Evidence.DOCUMENTED,
         brief="Nobody can decrypt this result of AES-GCM, because the program does not read the IV",
         use="encrypts with AES-GCM, and does not read the IV afterwards",
@@ -82,10 +83,10 @@ RULES = (
         name="library-deletes-key",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
-        use="works with a persistent key, and a library then calls its `destroy`",
+        use="lets a library call `destroy` on a persistent key",
         at_aws="that deletes the key from the cluster, although in software it only wipes a copy",
-        remedy="Unless the key should go, keep it from that part of the library. A key with `destroyable=false` cannot "
-        "be deleted",
+        remedy="Unless you want the library to delete this key, keep the key from that part of the library",
+        manual="docs/java/libraries.md#a-library-deletes-the-key",
         source=guide("alternative-keystore_5"),
     ),
     FindingRule(
@@ -100,6 +101,7 @@ RULES = (
     FindingRule(
         name="swallowed-refusal",
         effect=Effect.REFUSE,
+        loses_data=True,
         evidence=Evidence.DOCUMENTED,
         use="loses data, because the JDK's `CipherOutputStream.close` hides that the HSM refused it",
         at_aws="AES-GCM takes at most 16,000 bytes; RSA, and modes without padding, have the limits of any provider",

@@ -57,8 +57,8 @@ RULES = (
         remedy="Use one that AWS lists for your client",
         page="java-lib-keys_5",
         remedies={
-            UNWRAPPED_LENGTH: "If the program needs the value itself, decrypt it instead of unwrapping it. If the HSM "
-            "should keep it, unwrap it as a generic secret"
+            UNWRAPPED_LENGTH: "If the program needs the value itself, decrypt it instead of unwrapping it, with RSA or "
+            "AES-GCM. If the HSM should keep it, unwrap it as a generic secret"
         },
         by_way={
             Way.JDK_TOOL: "Use `-keyalg RSA -keysize 2048`, 3072 or 4096, or `-keyalg AES -keysize 256`. Keep other "

@@ -45,6 +45,7 @@ class FindingRule(NamedTuple):
         by_way: for some ways in, a remedy that replaces both, because their users cannot follow those.
         sources: for some details, a page that replaces the general one.
         pages: for some ways in, a page that replaces both.
+        loses_data: no message then offers to accept it.
         manual: a section of our own manual that has more on the general remedy.
     """
 
@@ -64,6 +65,7 @@ class FindingRule(NamedTuple):
     sources: Mapping[str, str] = MappingProxyType({})
     pages: Mapping[Way, str] = MappingProxyType({})
     brief: str = ""
+    loses_data: bool = False
     manual: str = ""
 
     def source_for(self, details: Collection[str], ways: Collection[Way] = (Way.CODE,)) -> str:

@@ -1,3 +1,4 @@
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -13,6 +14,7 @@ import io.hsmbridge.testing.TestHsm;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.security.Key;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -21,8 +23,10 @@ import java.security.Security;
 import java.util.List;
 import java.util.Map;
 import javax.crypto.Cipher;
+import javax.crypto.CipherOutputStream;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
+import javax.crypto.spec.IvParameterSpec;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509KeyManager;
 import org.acme.vault.Vault;
@@ -92,6 +96,15 @@ class ClueCases {
   @Test
   void storesItsOwnIv() throws Exception {
     Vault.protect(key("payroll-data"));
+  }
+
+  @Test
+  void streamsHalfABlock() throws Exception {
+    Cipher cipher = Cipher.getInstance("AES/CBC/NoPadding", withoutFile().getProvider());
+    cipher.init(Cipher.ENCRYPT_MODE, key("payroll-data"), new IvParameterSpec(new byte[16]));
+    try (var stream = new CipherOutputStream(OutputStream.nullOutputStream(), cipher)) {
+      stream.write(new byte[8]);
+    }
   }
 
   @Test
@@ -192,22 +205,23 @@ class ClueCases {
   static class Deletions {
     @Test
     void byTheLibrary() throws Exception {
-      Vault.wipe(used(newKey("first", true)));
+      Vault.wipe(newKey("first", true));
     }
 
     @Test
     void byTheTeam() throws Exception {
-      used(newKey("second", true)).destroy();
+      newKey("second", true).destroy();
     }
 
     @Test
     void ofASessionKey() throws Exception {
-      Vault.wipe(used(newKey("third", false)));
+      Vault.wipe(newKey("third", false));
     }
 
     @Test
-    void ofAnUnusedKey() throws Exception {
-      Vault.wipe(newKey("fourth", true));
+    void byTheTeamsReference() throws Exception {
+      assertDoesNotThrow(newKey("fourth", true)::destroy);
+      Vault.run(newKey("fifth", true)::destroy);
     }
 
     private static SecretKey newKey(String label, boolean isPersistent) throws Exception {
@@ -219,11 +233,6 @@ class ClueCases {
       KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
       generator.init(attributes);
       return generator.generateKey();
-    }
-
-    private static SecretKey used(SecretKey key) {
-      Vault.sealQuietly(key);
-      return key;
     }
   }
 

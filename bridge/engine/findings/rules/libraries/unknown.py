@@ -27,7 +27,7 @@ _KEEP_THE_KEYSTORE = (
 )
 _DECRYPT_THE_KEY = (
     "Make the library decrypt the data key instead of unwrapping it: look for such an option, or give it your own "
-    "cipher in `DECRYPT_MODE`"
+    "cipher in `DECRYPT_MODE`. AES key wrap cannot decrypt, so its sender must change to RSA-OAEP or AES-GCM"
 )
 
 REMEDIES = (
@@ -56,7 +56,7 @@ REMEDIES = (
     LibraryRemedy(
         ANY_LIBRARY,
         LEAKED_KEYS,
-        f"{_DECRYPT_THE_KEY}. If it generates its data keys in the HSM, give it a provider in software for them",
+        f"{_DECRYPT_THE_KEY}. If the library generates its data keys in the HSM, give it another provider for them",
         "a-library-unwraps-a-data-key",
     ),
     LibraryRemedy(

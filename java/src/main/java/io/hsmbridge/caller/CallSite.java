@@ -12,6 +12,10 @@ public final class CallSite {
   private static final StackWalker WALKER =
       StackWalker.getInstance(Set.of(Option.RETAIN_CLASS_REFERENCE, Option.SHOW_REFLECT_FRAMES));
 
+  /** Shows the frame of a method reference, which the team may have given to a library. */
+  private static final StackWalker WITH_HIDDEN =
+      StackWalker.getInstance(Set.of(Option.RETAIN_CLASS_REFERENCE, Option.SHOW_HIDDEN_FRAMES));
+
   private final List<StackFrame> frames;
 
   /** Null until it is needed. */
@@ -62,9 +66,9 @@ public final class CallSite {
     return where().text(KeyOrigin.UNKNOWN);
   }
 
-  /** Returns whether a library has made the call, and not the team's own code. */
-  public boolean isInLibrary() {
-    return where().isInLibrary(KeyOrigin.ofThread());
+  /** Returns whether a library is calling, and not the team's own code. */
+  public static boolean isCalledByLibrary() {
+    return new Place(WITH_HIDDEN.walk(Stream::toList)).isInLibrary(KeyOrigin.ofThread());
   }
 
   Place where() {

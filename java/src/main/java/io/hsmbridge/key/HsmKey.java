@@ -51,7 +51,6 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
   private final transient long handle;
   private final transient Object parameterSet;
   private transient volatile String label;
-  private transient volatile boolean hasWorked;
   private transient volatile boolean destroyed;
 
   protected HsmKey(
@@ -99,7 +98,6 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
    * @param service such as {@code Signature}
    */
   public final void noteWork(String service) {
-    hasWorked = true;
     connection.observer().workedWith(handle, service);
   }
 
@@ -202,7 +200,7 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
           new DestroyFailedException("The " + this + " is destroyed already."));
     }
     try {
-      boolean isLostToLibrary = hasWorked && CallSite.current().isInLibrary() && isPersistent();
+      boolean isLostToLibrary = CallSite.isCalledByLibrary() && isPersistent();
       connection.engine().destroy(handle);
       destroyed = true;
       if (isLostToLibrary) {

@@ -75,6 +75,10 @@ public final class Vault {
     key.destroy();
   }
 
+  public static void run(AutoCloseable step) throws Exception {
+    step.close();
+  }
+
   /** Asks for the bytes at each step, and fails in the end. */
   public static void insist(Key key) {
     for (int i = 0; i < 12; i++) {
