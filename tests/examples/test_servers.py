@@ -8,6 +8,7 @@ import pytest
 from bridge.jvm.jdk import release
 from bridge.production.collection import collect
 from bridge.production.report import report_of
+from support.docs.messages import quoted
 from support.docs.pages import Block, block
 from support.examples.findings import objections
 from support.examples.projects import tomcat
@@ -113,7 +114,7 @@ def test_tomcat_with_openssl_starts_only_with_the_examples_attribute(version, li
         replace_in(settings, JSSE, "")
         with terminal.serves(block("tomcat-run").text, "Server startup in", **variables) as ended:
             assert "Failed to initialize component [Connector" in ended.string
-            assert "OpenSSLContext.addCertificate" in ended.string
+            quoted("OpenSSLContext.addCertificate").assert_in(ended.string)
 
         notes = {note["row"]: note for note in report_of(collect(terminal.home))["notes"]}
         assert JSSE in notes["null-encoding"]["remedy"]
