@@ -12,11 +12,13 @@ from support.paths import ROOT
 from support.short_lived import QUICK_START, compile_java
 
 PACKAGE = ROOT / "java/src/main/java/io/hsmbridge/caller"
+LIBRARY = "org/acme/Library.class"
 STORE = ("-keystore", "keys.jks", "-storetype", "JKS", "-storepass", "test-password")
 
 # The answer in each situation of Situations.java.
 ANSWERS = {
     "CallSite.current": {"named": "Situations.lambda$withServices(Situations.java)"},
+    "CallSite.isCalledByLibrary": {"library": True, "method reference": False, "program": False},
     "CallSite.isCalledByProgram": {"key read by program": True, "key read by named": False},
     "Calls.ofApi": {"look-up by provider": "Cipher.getInstance", "program": "none"},
     "Calls.ofProgramTo": {"key read by program": "getModulus", "key read by named": "none"},
@@ -63,8 +65,8 @@ ANSWERS = {
     "ServiceRequest.isFirstTrial": {"first trial": True, "later trial": False},
 }
 
-NO_QUESTIONS = {"CallSite.isCalledByLibrary", "KeyOrigin.at", "KeyOrigin.workWith", "Team.noteCreatorOfProvider"}
-"""These need a team and a library, so tests/junit/trials/test_unknown_library.py checks them on each JDK."""
+NO_QUESTIONS = {"KeyOrigin.at", "KeyOrigin.workWith", "Team.noteCreatorOfProvider"}
+"""These keep something for later places, which tests/junit/trials/test_unknown_library.py checks on each JDK."""
 
 
 def java(folder: Path, *arguments: str, given: str = "") -> str:
@@ -72,7 +74,7 @@ def java(folder: Path, *arguments: str, given: str = "") -> str:
         f"--add-exports={module}/sun.security.tools.{tool}=ALL-UNNAMED"
         for module, tool in [("java.base", "keytool"), ("jdk.jartool", "jarsigner")]
     ]
-    options = [*QUICK_START, *exports, "-cp", f"{jar_path()}:{folder}"]
+    options = [*QUICK_START, *exports, "-cp", f"{jar_path()}:{folder}:{folder}/library.jar"]
     command = [find_jdk() / "bin/java", *options, *arguments]
     return subprocess.run(command, cwd=folder, input=given, capture_output=True, text=True).stdout
 
@@ -86,6 +88,9 @@ def answers(tmp_path_factory):
     (folder / "java.security").write_text("security.provider.12 = io.hsmbridge.witness.Witness")
     with zipfile.ZipFile(folder / "orders.jar", "w") as jar:
         jar.writestr("order", "")
+    with zipfile.ZipFile(folder / "library.jar", "w") as jar:
+        jar.write(folder / LIBRARY, LIBRARY)
+    (folder / LIBRARY).unlink()
 
     keytool = "sun.security.tools.keytool.Main"
     java(folder, keytool, "-genkeypair", "-keyalg", "EC", "-dname", "CN=orders", "-keypass", "test-password", *STORE)

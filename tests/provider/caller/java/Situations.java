@@ -58,6 +58,8 @@ public final class Situations {
     at("here", "annotated initializer", Annotated::new);
     at("here", "cipher stream", () -> new CipherOutputStream(sink(), new NullCipher()).write(1));
     at("here", "key manager", () -> new Manager().choose());
+    at("here", "library", () -> org.acme.Library.call("here"));
+    at("here", "method reference", () -> org.acme.Library.callBack(Witness::reach, "here"));
     withKey();
     withServices(new Witness());
   }

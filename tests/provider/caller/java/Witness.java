@@ -26,6 +26,7 @@ public final class Witness extends Provider {
   private static final Map<String, Supplier<Object>> QUESTIONS =
       Map.ofEntries(
           entry("CallSite.current", () -> CallSite.current().place().replaceAll(":\\d+", "")),
+          entry("CallSite.isCalledByLibrary", CallSite::isCalledByLibrary),
           entry("CallSite.isCalledByProgram", CallSite::isCalledByProgram),
           entry("Calls.ofApi", () -> Calls.ofApi().orElse("none")),
           entry("Calls.ofProgramTo", () -> Calls.ofProgramTo(Key.class).orElse("none")),
