@@ -18,6 +18,11 @@ SOURCES = HERE / "engines"
 HOW_TO_EXPECT = "add to hsmbridge.properties:\n  expect.ecdsa-p1363 = REASON"
 
 
+def compile_groovy(sources, folder, libraries, *options):
+    java = [find_jdk() / "bin/java", *QUICK_START, *options, "-cp", ":".join(map(str, [jar_path(), *libraries]))]
+    subprocess.run([*java, "org.codehaus.groovy.tools.FileSystemCompiler", "-d", folder, *sources], check=True)
+
+
 @pytest.fixture(scope="module")
 def engines(compiled, tmp_path_factory):
     folder = tmp_path_factory.mktemp("engines")
@@ -27,9 +32,7 @@ def engines(compiled, tmp_path_factory):
     (folder / "META-INF/services").mkdir(parents=True)
     (folder / "META-INF/services/org.junit.platform.engine.TestEngine").write_text("Sentences")
 
-    classpath = ":".join(map(str, [jar_path(), compiled, *jars]))
-    groovyc = [find_jdk() / "bin/java", *QUICK_START, "-cp", classpath, "org.codehaus.groovy.tools.FileSystemCompiler"]
-    subprocess.run([*groovyc, "-d", folder, *SOURCES.glob("*.groovy")], check=True)
+    compile_groovy(SOURCES.glob("*.groovy"), folder, [compiled, *jars])
     return JUnit("engines", compiled, jars, tmp_path_factory.mktemp("project"))
 
 
@@ -62,6 +65,17 @@ def test_spock_fails_the_feature(engines):
     assert run.marks("OrdersSpec.") == {"swallowsTheRefusal": "F", "isInnocent": "."}
     assert HOW_TO_EXPECT in run.traces["OrdersSpec.swallowsTheRefusal"][0]
     assert run.end == ""
+
+
+@pytest.mark.parametrize("indy", ["true", "false"], ids=["invokedynamic", "call sites of Groovy 3"])
+def test_groovy_is_no_library_that_deletes_a_key(engines, compiled, indy, tmp_path):
+    compile_groovy(
+        [SOURCES / "DeletionSpec.groovy"], tmp_path, [compiled, *engines.jars], f"-Dgroovy.target.indy={indy}"
+    )
+
+    run = replace(engines, jars=[tmp_path, *engines.jars]).run("DeletionSpec", file=FILE)
+
+    assert run.marks("DeletionSpec.") == {"deletesItsOwnKeys": "."}, run.traces
 
 
 @pytest.mark.parametrize("line", ["expect.ecdsa-p1363 = A probe", "fail-on = never"])

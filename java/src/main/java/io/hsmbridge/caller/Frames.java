@@ -17,8 +17,9 @@ final class Frames {
   private static final List<String> OWN = List.of("io.hsmbridge.", "com.amazonaws.cloudhsm.jce.");
   private static final List<String> JDK_MODULES = List.of("java.", "jdk.");
 
-  /** The JDK's classes for reflection belong to no module. */
-  private static final List<String> BRIDGES = List.of("org.jpype.", "jdk.internal.");
+  /** These only pass on a call: of Python, of Groovy, or by reflection, which has no module. */
+  private static final List<String> BRIDGES =
+      List.of("org.jpype.", "org.codehaus.groovy.", "groovy.lang.", "jdk.internal.");
 
   private static final List<String> JCA =
       List.of("java.security.", "javax.crypto.", "sun.security.jca.");
@@ -57,7 +58,15 @@ final class Frames {
   }
 
   static boolean isOwnOrBridge(StackFrame frame) {
-    return isOwn(frame) || startsWithAny(frame.getClassName(), BRIDGES);
+    return isOwn(frame)
+        || startsWithAny(frame.getClassName(), BRIDGES)
+        || isCallSiteOfGroovy(frame);
+  }
+
+  /** Groovy 3 generates a class for a call, and names it after the class that is called. */
+  private static boolean isCallSiteOfGroovy(StackFrame frame) {
+    Class<?> parent = frame.getDeclaringClass().getSuperclass();
+    return parent != null && parent.getName().startsWith("org.codehaus.groovy.runtime.callsite.");
   }
 
   /** Returns whether a frame is of the team or of its libraries. */
