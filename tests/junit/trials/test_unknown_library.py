@@ -103,10 +103,15 @@ def test_a_lost_data_key_has_a_remedy_for_the_iv(run):
 
 
 @pytest.mark.parametrize(
-    ("test", "finding"), [("storesItsOwnIv", "gcm-iv-not-read"), ("streamsHalfABlock", "swallowed-refusal")]
+    ("test", "finding"),
+    [
+        ("ClueCases.storesItsOwnIv", "gcm-iv-not-read"),
+        ("ClueCases.streamsHalfABlock", "swallowed-refusal"),
+        ("ClueCases$Deletions.byTheLibrary", "library-deletes-key"),
+    ],
 )
 def test_a_loss_of_data_is_not_offered_to_be_accepted(run, test, finding):
-    (trace,) = run.traces[f"ClueCases.{test}"]
+    (trace,) = run.traces[test]
 
     assert finding in trace
     assert not re.search(r"accept[ .]|AcceptFinding", trace), trace

@@ -82,10 +82,11 @@ RULES = (
     FindingRule(
         name="library-deletes-key",
         effect=Effect.HABIT,
+        loses_data=True,
         evidence=Evidence.DOCUMENTED,
         use="lets a library call `destroy` on a persistent key",
         at_aws="that deletes the key from the cluster, although in software it only wipes a copy",
-        remedy="Unless you want the library to delete this key, keep the key from that part of the library",
+        remedy="Do not give the key to that part of the library",
         manual="docs/java/libraries.md#a-library-deletes-the-key",
         source=guide("alternative-keystore_5"),
     ),
