@@ -162,8 +162,14 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
   }
 
   /**
-   * Reads a secret part of a private key through the interface of software keys; null if the key
-   * stays inside.
+   * Reads a secret part of a private key through the interface of software keys.
+   *
+   * @param <K> that interface
+   * @param <T> the type of the part
+   * @param factory the algorithm of the JDK's {@code KeyFactory}
+   * @param type the class of that interface
+   * @param getter reads the part
+   * @return the part; null if the key stays inside
    */
   protected final <K extends PrivateKey, T> T secretPart(
       String factory, Class<K> type, Function<K, T> getter) {
