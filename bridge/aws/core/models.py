@@ -26,6 +26,7 @@ _JAVA_CLASSES: Mapping[str, str] = {
     r"\p{P}": _SIGNS,
     r"\p{S}": _SIGNS,
     r"\p{M}": r"\u0300-\u036f",
+    r"\p{C}": r"\x00-\x1f\x7f-\x9f",
     r"\w-_": r"\w\-_",
 }
 """Python's spelling of the Java character classes in the models' patterns."""
