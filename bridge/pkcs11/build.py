@@ -24,8 +24,11 @@ _FOR_HOMES = ("daemon.c", "local.c")
 _LOCATE = _HERE.parent / "locate"
 _VERSION = _HERE.parent / "__init__.py"
 
+STANDARD = "-std=c2x"
+"""C23, in the spelling that GCC 13 of GitHub's Ubuntu 24.04 knows too."""
+
 _OPTIONS = (
-    "-std=c11",
+    STANDARD,
     "-O2",
     "-fPIC",
     "-fvisibility=hidden",

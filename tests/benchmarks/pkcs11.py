@@ -22,7 +22,10 @@ def _compile_signer(setup: Setup) -> Path:
     program = setup.new_folder() / "speed"
     compiler = build.compiler() or ["cc"]
     headers = [f"-I{build.HEADERS}", f"-I{module.PROGRAMS}"]
-    run_program([*compiler, "-O2", *headers, PROGRAMS / "speed.c", "-o", program, "-ldl", "-pthread"], os.environ)
+    run_program(
+        [*compiler, build.STANDARD, "-O2", *headers, PROGRAMS / "speed.c", "-o", program, "-ldl", "-pthread"],
+        os.environ,
+    )
     return program
 
 

@@ -1,6 +1,5 @@
 """The message of make when it cannot install a prerequisite."""
 
-import re
 import shutil
 import subprocess
 import sys
@@ -19,8 +18,7 @@ def test_all_that_the_tests_lack_is_reported_in_one_line(tmp_path):
     assert subprocess.run(check, env=environment, capture_output=True, text=True, check=True).stderr == ""
     ran = subprocess.run([*check, "tests"], env={**environment, "CC": "none"}, capture_output=True, text=True)
     assert ran.returncode == 1
-    expected = (
-        r"hsmbridge needs a C compiler and Python's headers, the command openssl\. "
-        r"Debian, Ubuntu: apt-get install gcc python3\.\d+-dev openssl\n"
+    assert ran.stderr == (
+        "hsmbridge needs a compiler for C23, the command openssl. "
+        "Debian, Ubuntu: apt-get install gcc libc6-dev openssl\n"
     )
-    assert re.fullmatch(expected, ran.stderr)

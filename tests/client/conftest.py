@@ -58,7 +58,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
     def compile_(folder: Path) -> None:
         shared = _HERE.parent / "pkcs11/programs"
-        cc = [*build.compiler(), "-std=c11", "-pthread", f"-I{build.HEADERS}", f"-I{shared}"]
+        cc = [*build.compiler(), build.STANDARD, "-pthread", f"-I{build.HEADERS}", f"-I{shared}"]
         for source in (_HERE / "app.c", _HERE / "token_info.c", shared / "threads.c", shared / "forks.c"):
             subprocess.run([*cc, source, "-o", folder / source.stem, "-ldl"], check=True)
 

@@ -6,7 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static _Thread_local int carried = -1;
+static thread_local int carried = -1;
 
 ssize_t sendmsg(int socket, const struct msghdr *message, int flags) {
     struct cmsghdr *rights = CMSG_FIRSTHDR(message);

@@ -35,7 +35,7 @@ def compiled(tmp_path_factory: pytest.TempPathFactory) -> Compile:
     @functools.cache
     def compile_(name: str) -> Path:
         program = folder / name
-        cc = [*build.compiler(), "-std=c11", "-Wall", "-Wextra", "-Werror", "-pthread", f"-I{build.HEADERS}"]
+        cc = [*build.compiler(), build.STANDARD, "-Wall", "-Wextra", "-Werror", "-pthread", f"-I{build.HEADERS}"]
         subprocess.run([*cc, PROGRAMS / f"{name}.c", "-o", program, "-ldl"], check=True)
         return program
 

@@ -9,7 +9,7 @@ import pytest
 from bridge.pkcs11 import build
 from support.needs import needs
 
-_SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
+_SANITIZED = (build.STANDARD, "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
 
 
 @needs("libasan")

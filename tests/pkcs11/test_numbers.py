@@ -106,5 +106,5 @@ def test_a_header_in_the_home_sets_the_numbers(module, tmp_path, request):
     for topic in ("keys", "vendor"):
         program = tmp_path / topic
         source = PROGRAMS / f"{topic}.c"
-        subprocess.run([*build.compiler(), "-std=c11", *folders, source, "-o", program, "-ldl"], check=True)
+        subprocess.run([*build.compiler(), build.STANDARD, *folders, source, "-o", program, "-ldl"], check=True)
         assert module.run(*module.arguments(program)) == ""

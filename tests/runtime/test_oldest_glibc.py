@@ -64,7 +64,7 @@ def make_root(root: Path) -> None:
 
 
 def compile_programs(folder: Path) -> None:
-    cc = [_BUILDER, "-m", "ziglang", "cc", "-target", this_platform().zig, "-O2", "-std=c11", "-pthread"]
+    cc = [_BUILDER, "-m", "ziglang", "cc", "-target", this_platform().zig, "-O2", build.STANDARD, "-pthread"]
     for source in _PROGRAMS:
         options = (f"-I{build.HEADERS}", f"-I{_SHARED_PROGRAMS}", "-o", folder / source.stem, "-ldl")
         subprocess.run([*cc, source, *options], check=True)

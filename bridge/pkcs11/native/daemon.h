@@ -8,7 +8,6 @@
 #include "cryptoki_names.h"
 #include "settings.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Whether the module itself has refused this thread's current function, with a finding. */
-static _Thread_local bool is_refused;
+static thread_local bool is_refused;
 
 /* Returns whether a code answers a question, or says that the work is done already. Correct programs get these. */
 static bool is_answer(const char *function, CK_RV code) {

@@ -39,7 +39,7 @@ static struct {
 } library;
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
-static _Thread_local FailedRequests failed;
+static thread_local FailedRequests failed;
 
 /* Returns a session, or NULL; the caller holds the lock. */
 static Session *look_up(CK_SESSION_HANDLE session) {

@@ -1,8 +1,6 @@
 /* Connects to a daemon or relay on this machine, if it belongs to this user or to root. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Returns whether only this user or root can have created or changed a file. */
 bool belongs_to_us(const char *path);
 

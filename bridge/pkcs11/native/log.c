@@ -21,8 +21,8 @@ enum {
     NANOSECONDS_PER_MILLISECOND = 1000000,
 };
 
-static _Thread_local char reason[MAX_REASON];
-static _Thread_local bool is_for_user;
+static thread_local char reason[MAX_REASON];
+static thread_local bool is_for_user;
 static _Atomic bool has_shown_reason;
 
 static struct {

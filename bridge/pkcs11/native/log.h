@@ -3,7 +3,6 @@
 
 #include "cryptoki_names.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Keeps the reason why this thread's call is about to fail; a later one replaces it. */

@@ -1,7 +1,6 @@
 /* Messages of the daemon: MessagePack, as far as the protocol uses it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

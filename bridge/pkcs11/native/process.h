@@ -1,7 +1,6 @@
 /* Runs programs, and makes sockets, without disturbing the program that has loaded this library. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

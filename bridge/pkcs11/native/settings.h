@@ -2,7 +2,6 @@
 #ifndef HSMBRIDGE_SETTINGS_H
 #define HSMBRIDGE_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { MAX_PATH_BYTES = 4096 };

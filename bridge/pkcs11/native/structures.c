@@ -121,7 +121,7 @@ typedef union {
     const void *pointer;
 } Field;
 
-_Static_assert(sizeof(Field) == sizeof(CK_ULONG), "a length is as long as a pointer");
+static_assert(sizeof(Field) == sizeof(CK_ULONG), "a length is as long as a pointer");
 
 static Field field_at(const void *structure, size_t place) {
     Field field;

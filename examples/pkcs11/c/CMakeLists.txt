@@ -1,5 +1,6 @@
-cmake_minimum_required(VERSION 3.19)
+cmake_minimum_required(VERSION 4.4)
 project(sign C)
+set(CMAKE_C_STANDARD 23)
 
 execute_process(
   COMMAND hsmbridge pkcs11 --include

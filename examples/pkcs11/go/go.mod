@@ -1,6 +1,6 @@
 module example.com/sign
 
-go 1.25.0
+go 1.27
 
 require github.com/ThalesGroup/crypto11 v1.6.2
 

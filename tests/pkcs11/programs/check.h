@@ -66,7 +66,7 @@ static CK_SESSION_HANDLE session(void) {
 }
 
 /* Loads the module, initialises it, and logs in. */
-__attribute__((unused)) static CK_SESSION_HANDLE begin(int count, char **words) {
+[[maybe_unused]] static CK_SESSION_HANDLE begin(int count, char **words) {
     load(count, words);
     CK_C_INITIALIZE_ARGS locking = {.flags = CKF_OS_LOCKING_OK};
     OK(f->C_Initialize(&locking));
@@ -75,7 +75,7 @@ __attribute__((unused)) static CK_SESSION_HANDLE begin(int count, char **words) 
     return opened;
 }
 
-__attribute__((unused)) static CK_OBJECT_HANDLE aes_key(CK_SESSION_HANDLE with) {
+[[maybe_unused]] static CK_OBJECT_HANDLE aes_key(CK_SESSION_HANDLE with) {
     CK_MECHANISM generation = {CKM_AES_KEY_GEN, NULL, 0};
     CK_ULONG length = 32;
     CK_ATTRIBUTE template[] = {
@@ -87,8 +87,7 @@ __attribute__((unused)) static CK_OBJECT_HANDLE aes_key(CK_SESSION_HANDLE with) 
     return key;
 }
 
-__attribute__((unused)) static void ec_pair(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE *public,
-                                            CK_OBJECT_HANDLE *private) {
+[[maybe_unused]] static void ec_pair(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE *public, CK_OBJECT_HANDLE *private) {
     CK_MECHANISM generation = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
     CK_ATTRIBUTE of_public[] = {BYTES(CKA_EC_PARAMS, P256), FLAG(CKA_VERIFY, yes)};
     CK_ATTRIBUTE of_private[] = {FLAG(CKA_SIGN, yes), FLAG(CKA_DERIVE, yes)};
@@ -96,8 +95,7 @@ __attribute__((unused)) static void ec_pair(CK_SESSION_HANDLE with, CK_OBJECT_HA
                             private));
 }
 
-__attribute__((unused)) static void rsa_pair(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE *public,
-                                             CK_OBJECT_HANDLE *private) {
+[[maybe_unused]] static void rsa_pair(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE *public, CK_OBJECT_HANDLE *private) {
     CK_MECHANISM generation = {CKM_RSA_PKCS_KEY_PAIR_GEN, NULL, 0};
     CK_ULONG bits = 2048;
     CK_BYTE exponent[] = {1, 0, 1};

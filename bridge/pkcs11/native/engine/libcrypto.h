@@ -4,7 +4,6 @@
  * All structures are opaque there, so one binary serves both releases. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct BIGNUM BIGNUM;
