@@ -1,7 +1,7 @@
 # AWS's own API with the console, KMS and CloudHSM, whose first cluster is ready: see docs/clients/container.md.
-FROM docker.io/library/debian:trixie-slim AS build
+FROM docker.io/library/python:3.15-slim-trixie AS build
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates openjdk-21-jdk-headless python3-venv
+ && apt-get install --yes --no-install-recommends ca-certificates openjdk-25-jdk-headless
 # The addresses of mirrors, if you need them: see docs/development/releasing.md.
 ARG CONDA_FORGE_MIRROR
 ARG PIP_INDEX_URL

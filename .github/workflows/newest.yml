@@ -12,7 +12,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
-        with: {python-version: "3.13"}
+        with: {python-version: "3.15"}
       - uses: actions/setup-java@v6
-        with: {distribution: temurin, java-version: 21}
+        with: {distribution: temurin, java-version: 25}
       - run: make --keep-going demo lint test-all CONSTRAINTS=

@@ -15,9 +15,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
-        with: {python-version: "3.13"}
+        with: {python-version: "3.15"}
       - uses: actions/setup-java@v6
-        with: {distribution: temurin, java-version: 21}
+        with: {distribution: temurin, java-version: 25}
       - run: make packages
       - uses: ./.github/actions/install-delivery
       - run: pytest tests/platforms/test_travelling_homes.py -k made_and_sent

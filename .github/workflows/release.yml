@@ -28,9 +28,9 @@ jobs:
           grep -qxF "__version__ = \"${GITHUB_REF_NAME#v}\"" bridge/__init__.py \
             || { echo "The tag $GITHUB_REF_NAME is not the version in bridge/__init__.py."; exit 1; }
       - uses: actions/setup-python@v7
-        with: {python-version: "3.13"}
+        with: {python-version: "3.15"}
       - uses: actions/setup-java@v6
-        with: {distribution: temurin, java-version: 21}
+        with: {distribution: temurin, java-version: 25}
       - run: make packages
         env:
           PLATFORMS: ${{ matrix.runtimes }}
@@ -67,9 +67,9 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
-        with: {python-version: "3.13"}
+        with: {python-version: "3.15"}
       - uses: actions/setup-java@v6
-        with: {distribution: temurin, java-version: 21}
+        with: {distribution: temurin, java-version: 25}
       - uses: actions/download-artifact@v8
         with: {name: packages, path: dist}
       - run: make check-packages test

@@ -15,14 +15,14 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
-        with: {python-version: "3.13"}
+        with: {python-version: "${{ matrix.system == 'ubuntu-24.04-arm' && '3.14' || '3.15' }}"} # the oldest, once
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          # The last is the default; the tests run on the newest too.
+          # The last is the default; the tests run on the oldest too.
           java-version: |
-            26
-            21
+            17
+            25
       - run: make demo
         if: matrix.suite == 'quick'
       - run: make lint

@@ -14,12 +14,13 @@ from support.paths import ROOT
 from support.waiting import until
 
 BASE = "docker.io/library/debian:trixie-slim"
+WITH_PYTHON = "docker.io/library/python:3.15-slim-trixie"
 NAME = "hsmbridge-test"
 IMAGE = f"localhost/{NAME}"
 APPLICATION = f"{IMAGE}-signer"
 HOST = "10.9.9.1"
 CONTAINER = "10.9.9.2"
-FOR_THE_IMAGE = ("root", "mount", "debootstrap", "ip", "podman", "runc")
+FOR_THE_IMAGE = ("root", "mount", "debootstrap", "ip", "micromamba", "podman", "runc")
 """What a test needs that builds and runs the image."""
 _CONFIGURATION = Path(__file__).with_name("containers.conf")
 _PODMAN = ("podman", "--runtime", "runc", "--cgroup-manager", "cgroupfs", "--storage-driver", "vfs")
@@ -58,8 +59,8 @@ def has_image(name: str) -> bool:
 
 
 def build_image(folder: Path) -> str:
-    """Build the image, on a stand-in for its base unless that is here; return its name."""
-    if not has_image(BASE):
+    """Build the image, on stand-ins for its bases unless those are here; return its name."""
+    if not (has_image(BASE) and has_image(WITH_PYTHON)):
         base = folder / "base"
         subprocess.run(["debootstrap", "--variant=minbase", "trixie", base], stdout=subprocess.DEVNULL, check=True)
         # The image needs this machine's own CAs to reach packages.
@@ -67,12 +68,20 @@ def build_image(folder: Path) -> str:
         shutil.copytree(Path("/") / authorities, base / authorities, dirs_exist_ok=True)
         with suppress(FileNotFoundError):
             shutil.copy("/etc/pip.conf", base / "etc")
-        subprocess.run(["tar", "-C", base, "-cf", folder / "base.tar", "."], check=True)
-        podman("import", folder / "base.tar", BASE)
+        _import_unless_here(base, BASE)
+        subprocess.run([ROOT / ".ci/python", base], check=True)
+        _import_unless_here(base, WITH_PYTHON)
 
     arguments = with_test_images(block("container-build").text).removeprefix("docker build").split()
     podman("build", *_BUILD_OPTIONS, *arguments)
     return IMAGE
+
+
+def _import_unless_here(system: Path, name: str) -> None:
+    if not has_image(name):
+        archive = system.with_suffix(".tar")
+        subprocess.run(["tar", "-C", system, "-cf", archive, "."], check=True)
+        podman("import", archive, name)
 
 
 def build(name: str, folder: Path) -> str:

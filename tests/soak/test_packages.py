@@ -19,7 +19,7 @@ from bridge.runtime import MARKER
 from runtime_builder import import_all
 from runtime_builder.contents import POSIX, regular_files
 from runtime_builder.platforms import BY_CLASSIFIER
-from soak.containers import BASE, FOR_THE_IMAGE, podman
+from soak.containers import FOR_THE_IMAGE, WITH_PYTHON, podman
 from support.examples.projects import output_of
 from support.needs import needs
 from support.paths import ROOT
@@ -30,7 +30,7 @@ INSTALL = """
 exec 2>&1
 update-ca-certificates || true
 apt-get -qq update
-apt-get -qq install --no-install-recommends ca-certificates python3-venv
+apt-get -qq install --no-install-recommends ca-certificates
 ! command -v cc java
 python3 -m venv /new
 /new/bin/pip install --quiet /dist/*manylinux*_$(uname -m).whl
@@ -136,7 +136,7 @@ def test_there_is_a_wheel_for_each_platform(dist):
 @needs(*FOR_THE_IMAGE)
 def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist, image):
     volume = f"--volume={dist}:/dist:ro"
-    output = podman("run", "--rm", "--pull=never", "--network=host", volume, BASE, "sh", "-euc", INSTALL)
+    output = podman("run", "--rm", "--pull=never", "--network=host", volume, WITH_PYTHON, "sh", "-euc", INSTALL)
     assert output.endswith("loaded 0\n"), output
 
 

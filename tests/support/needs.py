@@ -162,6 +162,7 @@ PROGRAMS = {
     "libasan": Program("gcc", _has_sanitizers),
     "libp11": Program("libengine-pkcs11-openssl", _has_libp11),
     "libtcnative": Program("libtcnative-1", lambda: tomcat_native() is not None),
+    "micromamba": Program(None),
     "modutil": Program("libnss3-tools"),
     "mvn": Program("maven"),
     "netavark": Program("netavark", Path("/usr/lib/podman/netavark").exists),

@@ -4,9 +4,9 @@ runs:
   using: composite
   steps:
     - uses: actions/setup-python@v7
-      with: {python-version: "3.13"}
+      with: {python-version: "3.15"}
     - uses: actions/setup-java@v6
-      with: {distribution: temurin, java-version: 21}
+      with: {distribution: temurin, java-version: 25}
     # Our wheel comes first and without the index, where the name may be a stranger's. Then its dependencies.
     - shell: bash
       run: |
