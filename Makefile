@@ -1,9 +1,9 @@
 # `make` sets up what is missing: a JDK, .venv with what users need, and the jars. The other targets do that first, then
 # their own work; those that need the developers' tools add them to .venv.
 
-# The first of these that is Python 3.11 or newer; PYTHON=… on the command line chooses another.
-PYTHON ?= $(shell for name in python3 python3.14 python3.13 python3.12 python3.11; do \
-	"$$name" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo "$$name" && break; done)
+# The first of these that is Python 3.14 or newer; PYTHON=… on the command line chooses another.
+PYTHON ?= $(shell for name in python3 python3.15 python3.14; do \
+	"$$name" -c 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null && echo "$$name" && break; done)
 BIN := .venv/bin
 # The versions to install. With `CONSTRAINTS=`, a new .venv gets the newest that pyproject.toml allows.
 CONSTRAINTS ?= constraints.txt
@@ -114,7 +114,7 @@ profile: .venv/.tools ready
 	@PYTHONPATH=tests:java/runtime $(BIN)/python -P -m benchmarks.profile_command $(PROFILE_ARGS)
 
 # A Maven repository in dist/maven, with the runtime of this machine, or those of PLATFORMS: all, or a list.
-repository: .venv/.gradle
+repository: .venv/.ready
 	@echo "Building the jars and the runtime; the first time, this downloads and compiles for some minutes"
 	@$(GRADLE) publish -Pplatforms=$(or $(PLATFORMS),this)
 	@echo "The Maven repository is file://$(CURDIR)/dist/maven"
@@ -158,7 +158,7 @@ format: .venv/.tools
 	@$(BIN)/ruff check --quiet --fix .
 
 # Unlike pip, uv finds the versions for all platforms and Pythons at once.
-update-locks: COMPILE := build/uv/bin/uv pip compile --quiet --upgrade --universal --python-version 3.11 --no-annotate \
+update-locks: COMPILE := build/uv/bin/uv pip compile --quiet --upgrade --universal --python-version 3.14 --no-annotate \
 	--custom-compile-command "make update-locks"
 update-locks:
 	@"$(PYTHON)" -m venv build/uv
@@ -174,17 +174,12 @@ clean:
 
 # Both files are gone while pip works, so that after an interruption .venv is made anew.
 .venv/.ready: pyproject.toml $(CONSTRAINTS)
-	@test -n "$(PYTHON)" || { echo "hsmbridge needs Python 3.11 or newer: install it, or say PYTHON=/path/to/python3" >&2; exit 1; }
+	@test -n "$(PYTHON)" || { echo "hsmbridge needs Python 3.14 or newer: install it, or say PYTHON=/path/to/python3" >&2; exit 1; }
 	@sh java/prerequisites.sh "$(PYTHON)" $(PURPOSE)
 	@test -e $@ || { echo "Making .venv with $(PYTHON)"; rm -rf .venv; "$(PYTHON)" -m venv .venv; } || { rm -rf .venv; exit 1; }
 	@echo "Installing hsmbridge and what it needs into .venv"
 	@rm -f $@ .venv/.tools
 	@$(PIP_INSTALL) -e .
-	@touch $@
-
-# Enough to fetch Gradle, so that a Java team needs neither the developers' tools nor a C compiler.
-.venv/.gradle: .venv/.ready
-	@$(PIP_INSTALL) --quiet -e '.[gradle]'
 	@touch $@
 
 # The tests need more than users do. A target's variables are its prerequisites' too, so that all is installed at once.
@@ -194,4 +189,4 @@ clean:
 	@echo "Adding the developers' tools to .venv"
 	@rm -f $< $@
 	@$(PIP_INSTALL) -e '.[dev]'
-	@touch $< $@ .venv/.gradle
+	@touch $< $@

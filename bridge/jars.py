@@ -114,7 +114,7 @@ def read_from_jar(path: Path, size: int) -> bytes:
     try:
         with contents.archive.open(entry.name) as file:
             return file.read(size)
-    except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError):
+    except zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError:
         raise OSError(errno.EINVAL, "it is damaged or encrypted in the jar") from None
 
 
@@ -145,6 +145,6 @@ def _open(jar: Path, _version: tuple[int, ...]) -> _Contents:
     try:
         # Java takes all names as UTF-8, whatever the jar says.
         archive = zipfile.ZipFile(jar, metadata_encoding="utf-8")
-    except (zipfile.BadZipFile, RuntimeError, ValueError):
+    except zipfile.BadZipFile, RuntimeError, ValueError:
         raise OSError(errno.EINVAL, f"{jar.name} is damaged, or is no jar") from None
     return _Contents(archive, frozenset(archive.namelist()))

@@ -133,7 +133,7 @@ def public_key(data: bytes) -> PublicKeyTypes:
         else:
             decoded = base64_bytes(ascii_text(data))
             first, *others = _leaf_keys(split_sequences(decoded))
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         raise ValueError(_NO_KEY) from None
 
     if any(other != first for other in others):

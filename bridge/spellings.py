@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import TypeVar
-
-_Name = TypeVar("_Name", bound=str)
 
 _MAX_COMPARED = 64  # a longer text is no misspelt name
 _MIN_SIMILARITY = 0.75
@@ -17,12 +14,12 @@ def plain(name: str) -> str:
     return re.sub(r"[\s_-]", "", name).lower()
 
 
-def member_of(members: Iterable[_Name], text: str) -> _Name | None:
+def member_of[N: str](members: Iterable[N], text: str) -> N | None:
     """Return the member that a text names in any spelling; None if it names none."""
     return next((member for member in members if plain(member) == plain(text)), None)
 
 
-def nearest(text: str, names: Iterable[_Name]) -> _Name:
+def nearest[N: str](text: str, names: Iterable[N]) -> N:
     """Return the name that ends with a text, or else the one that is most like it."""
     from difflib import SequenceMatcher  # only a mistake needs it
 

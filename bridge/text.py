@@ -284,7 +284,7 @@ def base64_bytes(text: str) -> bytes:
     """
     try:
         return base64.b64decode("".join(text.split()), validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         raise ValueError("it is not Base64") from None
 
 

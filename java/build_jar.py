@@ -219,7 +219,7 @@ def _fingerprint_of(jar: Path) -> bytes | None:
     try:
         with zipfile.ZipFile(jar) as archive:
             return archive.comment
-    except (OSError, zipfile.BadZipFile):
+    except OSError, zipfile.BadZipFile:
         return None
 
 

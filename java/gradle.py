@@ -16,6 +16,7 @@ import tarfile
 import urllib.parse
 import urllib.request
 import zipfile
+from compression import zstd
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -172,17 +173,10 @@ def _download(package: Package, file: Path) -> None:
 
 def _unpack(conda_file: Path, folder: Path) -> None:
     """Unpack a package whose hash is checked. It is a zip file, with the files to install in ``pkg-*.tar.zst``."""
-    if sys.version_info >= (3, 14):
-        from compression import zstd
-    else:
-        from backports import zstd
-
     with zipfile.ZipFile(conda_file) as outer:
         (name,) = (name for name in outer.namelist() if name.startswith("pkg-"))
         with zstd.open(outer.open(name)) as stream, tarfile.open(fileobj=stream, mode="r|") as archive:
-            # Debian 12's Python has no filters, and so no argument for one.
-            archive.extraction_filter = getattr(tarfile, "data_filter", None)
-            archive.extractall(folder)  # noqa: S202
+            archive.extractall(folder, filter="data")
 
 
 def main() -> None:

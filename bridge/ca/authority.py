@@ -18,7 +18,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
-from typing import TypeVar
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -43,7 +42,6 @@ _ISSUED = "issued"
 _CLIENTS = "clients"
 _SERVER_NAME = "hsmbridge"
 
-_T = TypeVar("_T")
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
 
@@ -236,12 +234,12 @@ def _describe(certificate: x509.Certificate, revoked: Mapping[int, datetime]) ->
     )
 
 
-def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
+def _load[T](path: Path, load: Callable[[bytes], T]) -> T:
     """Parse a PEM file of the CA, ignoring any text around its blocks."""
     try:
         pem = "".join(block.text for block in blocks(path.read_bytes()))
         return load(pem.encode())
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise HsmError(
             ReturnCode.DEVICE_ERROR,
             f"{path} is damaged: restore it from a copy of the home, "

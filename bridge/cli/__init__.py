@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import warnings
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -18,7 +18,6 @@ from bridge.cli.terminal.output import readable_usage, watched_output
 from bridge.cli.terminal.verbs import GROUPS, VERBS, Verbs
 from bridge.system.process_privacy import hide_variables
 from bridge.system.streams import is_terminal
-from bridge.typing_override import override
 
 click.Context.formatter_class = Help
 
@@ -96,7 +95,7 @@ class _Command(Verbs):
         try:
             with readable_usage(), refusing_unusable_home():
                 return super().invoke(ctx)
-        except (click.ClickException, click.exceptions.Exit, click.Abort):
+        except click.ClickException, click.exceptions.Exit, click.Abort:
             raise
         except Exception as error:
             # Imported late, so that help and usage errors load neither the engine nor JPype.

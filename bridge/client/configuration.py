@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import override
 
 from bridge.client.log import Log
 from bridge.client.target import Target
@@ -13,7 +14,6 @@ from bridge.locate.config_file import ConfigFile, enabled_servers, tls_files
 from bridge.locate.rules import rule_list
 from bridge.quoting import for_shell
 from bridge.server.listeners import Address
-from bridge.typing_override import override
 
 
 def default_cluster(component: Component) -> Entry:

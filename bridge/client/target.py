@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import override
 
 from bridge.client.route import Route
 from bridge.client.tree import Component
@@ -14,7 +15,6 @@ from bridge.locate.operating_system import system_name
 from bridge.server.client import TIMEOUT, RemoteSession, open_session
 from bridge.server.endpoint import contexts_of
 from bridge.server.link import Link
-from bridge.typing_override import override
 
 
 @dataclass(frozen=True)

@@ -44,7 +44,7 @@ class Tree:
         """Return the version of AWS's client that the tree stands for, such as 5.18.1; None without a valid marker."""
         try:
             return str(json.loads(self.marker.read_bytes())["sdk-version"])
-        except (OSError, ValueError, LookupError, TypeError):
+        except OSError, ValueError, LookupError, TypeError:
             return None
 
 

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.system import real_time
 
 _log = logging.getLogger(__name__)
 
-_Hsm = TypeVar("_Hsm")
-_Result = TypeVar("_Result")
 
 _KEY_ERRORS = {ReturnCode.KEY_FUNCTION_NOT_PERMITTED, ReturnCode.OBJECT_HANDLE_INVALID}
 _NOT_FOUND = {ReturnCode.ARGUMENTS_BAD, ReturnCode.OBJECT_HANDLE_INVALID, ReturnCode.USER_NOT_LOGGED_IN}
@@ -36,7 +34,7 @@ _HSM_FAILURES = (TRY_NEXT - _NOT_FOUND) | {ReturnCode.FUNCTION_FAILED, ReturnCod
 _RETRY_PAUSES = (0.05, 0.1, 0.2)  # seconds; as many retries as AWS's client (user guide, "java-lib-configs-retry")
 
 
-def call_all(call: Callable[[_Hsm], _Result], hsms: Iterable[_Hsm]) -> list[_Result]:
+def call_all[H, T](call: Callable[[H], T], hsms: Iterable[H]) -> list[T]:
     """Return the results of the HSMs that succeed.
 
     Raises:

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
+from typing import override
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
@@ -29,7 +30,6 @@ from bridge.store.home.hsms import hsm_folders
 from bridge.store.home.opening import open_hsm, read_master_key
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import real_time
-from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 

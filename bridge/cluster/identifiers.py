@@ -8,15 +8,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.state.membership import Membership, Power
 from bridge.store.disk.layout import CLUSTERS
 from bridge.store.home.hsms import hsm_folders
 from bridge.store.home.summary import Device, device
-
-_Hsm = TypeVar("_Hsm")
 
 _LETTERS = "abcdefghijklmnopqrstuvwxyz234567"
 _IDENTIFIER_LETTERS = 11
@@ -62,7 +59,7 @@ def devices(home: Path, *, skip_unreadable: bool = False) -> Sequence[Device]:
     return sorted(existing, key=lambda each: each.membership.number)
 
 
-def select_hsm(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
+def select_hsm[H](identifier: str, hsms: Iterable[tuple[Membership, H]]) -> H:
     """Return the HSM with an identifier, address or number.
 
     Raises:

@@ -5,13 +5,13 @@ from __future__ import annotations
 import threading
 from contextlib import ExitStack
 from pathlib import Path
+from typing import override
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.store.disk.errors import translate_errors
 from bridge.system import real_time
 from bridge.system.locks import PathLock
-from bridge.typing_override import override
 
 _TIMEOUT_SECONDS = 30.0
 _PAUSE_SECONDS = 0.001

@@ -8,13 +8,11 @@ from collections.abc import Iterable, Mapping
 from enum import Enum, StrEnum
 from functools import cache
 from types import NoneType, UnionType
-from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Any, Union, get_args, get_origin, get_type_hints
 
 from bridge.engine import Attribute
 from bridge.engine.keys.attribute_rules import parse
 from bridge.engine.keys.attributes import Value
-
-_Record = TypeVar("_Record")
 
 _MAX_QUOTED = 32  # characters of an invalid text in a message
 
@@ -60,14 +58,14 @@ def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
     return {name: (hints[name], field.default is not field.empty) for name, field in fields.items()}
 
 
-def from_wire(kind: type[_Record], value: object) -> _Record:
+def from_wire[R](kind: type[R], value: object) -> R:
     """Reverse :func:`to_wire`, ignoring unknown fields; arrays are tuples.
 
     Raises:
         InvalidValue: if a field is missing, or has the wrong type or an unknown value.
         HsmError: if the engine refuses a value, such as an unknown attribute.
     """
-    result: _Record = _read(kind, value, kind.__name__)
+    result: R = _read(kind, value, kind.__name__)
     return result
 
 

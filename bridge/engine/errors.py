@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from enum import IntEnum
+from typing import override
 
 from bridge.quoting import message_line
-from bridge.typing_override import override
 
 NO_FINDING = ""
 """The decision that no rule of CloudHSM causes an error: any provider has it too, or it is hsmbridge's own."""

@@ -5,21 +5,19 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from functools import wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from bridge.engine.session import Session
 
-Method = TypeVar("Method", bound=Callable[..., Any])
 
-
-def forward(method: Method) -> Method:
+def forward[F: Callable[..., Any]](method: F) -> F:
     """Return a method with the same name, signature and docstring that calls :meth:`ForwardingSession._run`."""
 
     @wraps(method)
     def call(self: ForwardingSession, /, *arguments: Any, **keywords: Any) -> Any:
         return self._run(method.__name__, *arguments, **keywords)
 
-    return cast(Method, call)
+    return cast(F, call)
 
 
 def forward_property(member: Any) -> Any:

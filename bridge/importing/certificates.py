@@ -112,7 +112,7 @@ def normalize_public_key(public_key: bytes) -> bytes:
     try:
         key = load_der_public_key(public_key)
         return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return public_key
 
 

@@ -106,7 +106,7 @@ def explain_key(pkcs8: bytes) -> str:
     try:
         _version, _algorithm, private_key, *_ = items(pkcs8)
         key = octets(private_key)
-    except (ValueError, IndexError, TypeError):
+    except ValueError, IndexError, TypeError:
         return "It is damaged: export it again."
 
     if length_of(key) not in (None, len(key)):

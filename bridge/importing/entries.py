@@ -165,7 +165,7 @@ def public_key_of(pkcs8: bytes) -> bytes | None:
     """Return a private key's SubjectPublicKeyInfo, or None if the engine will refuse the key."""
     try:
         private = load_private_key(pkcs8)
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return None
     return private.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 

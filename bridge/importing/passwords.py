@@ -7,14 +7,11 @@ import re
 import unicodedata
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 from bridge.text import strip_bom_and_newline
 
 SOURCE_PASSWORD = "HSMBRIDGE_SOURCE_PASSWORD"  # noqa: S105 - the name of a variable
 KEY_PASSWORD = "HSMBRIDGE_KEY_PASSWORD"  # noqa: S105 - likewise
-
-_Key = TypeVar("_Key")
 
 
 class WrongPassword(Exception):
@@ -73,7 +70,7 @@ class Passwords:
         self._file_password = strip_bom_and_newline(given)
         return self._file_password != given
 
-    def open_key(self, alias: str, decrypt: Callable[[str], _Key | None]) -> _Key:
+    def open_key[K](self, alias: str, decrypt: Callable[[str], K | None]) -> K:
         """Try each password with ``decrypt``, which returns None or raises ValueError for a wrong one.
 
         An empty alias means the file's only key, which has no separate password.

@@ -52,7 +52,7 @@ def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -
         for block in blocks:
             if block.kind.endswith(_CERTIFICATES):
                 loose += _certificates(content(block))
-    except (ValueError, IndexError):
+    except ValueError, IndexError:
         raise Unreadable("a certificate in it is damaged") from None
     if not keys and not loose:
         raise Unreadable(diagnosis.explain_pem([block.kind for block in blocks]))

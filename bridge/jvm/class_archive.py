@@ -97,7 +97,7 @@ def archive_for(tool: str, jdk: Path, options: Sequence[str]) -> ClassArchive | 
         if _SPECIAL_TO_JVM.intersection(str(folder).encode(native_encoding())):
             return None
         make_private_folder(folder, exist_ok=True)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return None
 
     with suppress(OSError):  # an image may have a cache that is read-only

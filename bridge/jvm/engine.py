@@ -9,7 +9,7 @@ import os
 import struct
 import threading
 from collections.abc import Callable, Mapping
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 import jpype
 from jpype import JImplements
@@ -25,22 +25,19 @@ from bridge.engine.mechanisms import MECHANISMS, parameter_of
 from bridge.jvm.default_login import DefaultLogin
 from bridge.locate.runs import run_variables
 
-_Parameters = ParamSpec("_Parameters")
-_Result = TypeVar("_Result")
 
-
-def java_method(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+def java_method[**P, T](method: Callable[P, T]) -> Callable[P, T]:
     """Implement a method of a Java interface; errors become ``HsmException``, so that Java gets no Python traceback."""
 
     @functools.wraps(method)
-    def call(*args: _Parameters.args, **_: _Parameters.kwargs) -> _Result:
+    def call(*args: P.args, **_: P.kwargs) -> T:
         try:
             return method(*args)  # type: ignore[call-arg] # Java passes no keywords
         except Exception as error:
             code, message = refusal(method.__name__, error)
         raise jpype.JClass("io.hsmbridge.engine.HsmException")(int(code), message)
 
-    overriding: Callable[_Parameters, _Result] = jpype.JOverride(call)
+    overriding: Callable[P, T] = jpype.JOverride(call)
     return overriding
 
 

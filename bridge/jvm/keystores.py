@@ -57,7 +57,7 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
     ensure_jvm()
     try:
         _certificate(certificate).verify(_certificate(issuer).getPublicKey())
-    except (ValueError, jpype.JClass("java.security.GeneralSecurityException")):
+    except ValueError, jpype.JClass("java.security.GeneralSecurityException"):
         return False
     return True
 
@@ -122,7 +122,7 @@ def lacks_password(content: bytes) -> bool:
     """Return whether a CloudHSM keystore file has no password, and so opens with any."""
     try:
         KeyStoreFile(content, secrets.token_hex())
-    except (WrongPassword, ValueError):
+    except WrongPassword, ValueError:
         return False
     return True
 

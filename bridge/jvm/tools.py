@@ -146,7 +146,7 @@ def _parse_java(arguments: Sequence[str]) -> Command | None:
     """Return None if the JDK's own program can answer alone."""
     try:
         command = parse(arguments, os.environ)
-    except (ValueError, OSError):
+    except ValueError, OSError:
         return None
 
     unreadable = command.mode is Mode.JAR and not os.access(command.program, os.R_OK)
@@ -183,7 +183,7 @@ def _take_over(command: Command) -> None:
     """Let the JVM behave as that of ``java``. From here on, only :func:`_exit` may end the process."""
     try:
         jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpype_shutdown_hook())
-    except (jpype.JException, jpype.JVMNotRunning):
+    except jpype.JException, jpype.JVMNotRunning:
         # After a signal, the JVM is ending the process already.
         real_time.sleep(5)
         raise

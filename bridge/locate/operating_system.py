@@ -13,7 +13,7 @@ def system_name() -> str:
     """Return the identifier of this distribution of Linux, such as ``debian``, or else the name of the system."""
     try:
         return platform.freedesktop_os_release()["ID"]
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return sys.platform
 
 

@@ -144,7 +144,7 @@ def read_attribute(number: int, attributes: Attributes, standard: bool) -> objec
     try:
         name = RECOVER.get(number) or _engine_attribute(number)
         value = attributes[name]
-    except (HsmError, KeyError):
+    except HsmError, KeyError:
         return int(ReturnCode.ATTRIBUTE_TYPE_INVALID)
 
     if attributes[A.KEY_TYPE] == KeyType.EC_EDWARDS and not standard:

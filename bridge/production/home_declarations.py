@@ -37,5 +37,5 @@ def declared_in(folder: Path) -> Declarations:
     with translate_errors(folder):
         try:
             return Declarations(*json.loads((folder / _FILE).read_bytes()))
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return Declarations()

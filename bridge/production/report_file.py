@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from datetime import UTC, datetime
 from pathlib import Path
 from types import MappingProxyType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.findings.observations import Observation
@@ -43,8 +43,6 @@ _LAST_TIME = datetime(9999, 1, 1, tzinfo=UTC).timestamp()
 _UNKNOWN = "a release before 0.5.0"
 _PAIRS = re.compile(r"(?:[0-9]{1,19}+:[0-9]{1,19}+ ?)*+")
 _NOTHING: Mapping[Any, Any] = MappingProxyType({})
-
-_Value = TypeVar("_Value")
 
 
 class Part(NamedTuple):
@@ -239,7 +237,7 @@ def read_report_file(path: Path) -> ReportFile:
 
     try:
         return _parse(content, path.stat().st_mtime)
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         raise ValueError("it is damaged") from None
 
 
@@ -278,7 +276,7 @@ def _parse_part(part: Any) -> Part:
     )
 
 
-def _typed(value: object, kind: type[_Value]) -> _Value:
+def _typed[V](value: object, kind: type[V]) -> V:
     if not isinstance(value, kind):
         raise TypeError
     return value

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, override
 
 from bridge import __version__
 from bridge.contract.operation_table import OPERATIONS, Operation
@@ -17,7 +17,6 @@ from bridge.engine.state.session import session_closed
 from bridge.locate.runs import run_variables
 from bridge.server.endpoint import UNIX, dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
-from bridge.typing_override import override
 
 TIMEOUT = 60.0
 """Seconds for one request and its response; generating an RSA key of 4096 bits takes several."""
@@ -102,7 +101,7 @@ class RemoteSession(ForwardingSession):
         response = self._link.call(operation.method, *arguments)
         try:
             return operation.result.decode(response)
-        except (InvalidValue, HsmError):
+        except InvalidValue, HsmError:
             raise self._link.invalid_answer(operation.method) from None
 
 

@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
+from typing import override
 
 from bridge.contract.protocol_frames import (
     LENGTH_BYTES,
@@ -34,7 +34,6 @@ from bridge.server.timeouts import Timeouts
 from bridge.server.tls import handshake, wrap_socket
 from bridge.system import real_time
 from bridge.system.sockets import send_without_delay
-from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 
@@ -50,8 +49,6 @@ _LINGER_SECONDS = 1.0
 _WAIT_SECONDS = 0.1  # a thread that waits for the peer looks this often whether the connection was dropped
 _LOGINS = {"login", "loginAs"}
 _LEAVING = {"logout", "close"}
-
-_Result = TypeVar("_Result")
 
 
 class Connection(Peer):
@@ -120,7 +117,7 @@ class Connection(Peer):
                 self._received += data
                 self.ended = not data
             return self._answer_all(quick_only)
-        except (BlockingIOError, TimeoutError, ssl.SSLWantReadError):
+        except BlockingIOError, TimeoutError, ssl.SSLWantReadError:
             # On Windows, a socket that was shut down does not become readable.
             self.ended = self._shutdown is not None
             return False
@@ -164,7 +161,7 @@ class Connection(Peer):
 
         self.deadline = real_time.monotonic() + self._timeouts.hello
 
-    def _wait_for_peer(self, call: Callable[[], _Result]) -> _Result:
+    def _wait_for_peer[T](self, call: Callable[[], T]) -> T:
         """Make a call that may block on the socket, until the connection is dropped."""
         self.is_waiting = True
         self.socket.settimeout(_WAIT_SECONDS)
@@ -269,7 +266,7 @@ class Connection(Peer):
 
         try:
             sent = self.socket.send(answer)
-        except (BlockingIOError, TimeoutError, ssl.SSLWantWriteError):
+        except BlockingIOError, TimeoutError, ssl.SSLWantWriteError:
             sent = 0
         if sent < len(answer):
             self._send(memoryview(answer)[sent:])

@@ -98,7 +98,7 @@ class StandardError(logging.Handler):
                 self._dropped = 0
             else:
                 self._dropped += 1
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             self.handleError(record)
 
 

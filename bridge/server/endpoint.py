@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from operator import itemgetter
 from pathlib import Path
+from typing import override
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.hsm_address import reachable_address
@@ -23,7 +24,6 @@ from bridge.system import sockets, users
 from bridge.system.closing import close_on_error
 from bridge.system.temporary_files import secret_copy
 from bridge.text import MAX_FILE_BYTES, base64_bytes, file_bytes, path_setting, setting
-from bridge.typing_override import override
 
 UNIX = "unix:"
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
@@ -213,7 +213,7 @@ def ca_data() -> bytes | None:
             data = base64_bytes(value)
         data = _certificates_in_der(data)
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=data)
-    except (ssl.SSLError, ValueError):
+    except ssl.SSLError, ValueError:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{RULES['error.ca_data'] % CA_DATA}.") from None
     return data
 
@@ -233,7 +233,7 @@ def _read_certificates(file: Path | None) -> bytes:
     """Return the certificates of a file in DER; nothing if it has none."""
     try:
         return _certificates_in_der(file_bytes(file, MAX_FILE_BYTES)) if file else b""
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return b""
 
 

@@ -131,7 +131,7 @@ def _is_same_file(path: Path, before: os.stat_result) -> bool:
     """Return whether a path still names the same file; assume so if it cannot be checked."""
     try:
         return os.path.samestat(path.stat(), before)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return False
     except OSError:
         return True

@@ -50,7 +50,7 @@ class HsmListeners:
         """Listen at the HSMs' current addresses; return whether the listeners changed."""
         try:
             wanted = self._wanted()
-        except (HsmError, OSError):
+        except HsmError, OSError:
             return False  # the listeners stay until the home can be read again
 
         before = list(self._listeners)

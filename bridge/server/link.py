@@ -93,7 +93,7 @@ class Link:
     def _encode(self, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
         try:
             body: bytes = msgpack.packb([number, method, *arguments])
-        except (OverflowError, ValueError):
+        except OverflowError, ValueError:
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"An argument of {method} cannot be sent: a number has more than 64 bits, or a text is not Unicode.",

@@ -43,7 +43,7 @@ class SharedFile(logging.Handler):
         """Write a record; if the disk is full, skip it."""
         try:
             self.append(self.format(record).encode("utf-8", "backslashreplace"))
-        except (OSError, ValueError, TypeError):
+        except OSError, ValueError, TypeError:
             self.handleError(record)
 
     def append(self, text: bytes) -> None:

@@ -163,7 +163,7 @@ def read(path: Path) -> Snapshot:
         methods = [str(name) for name in header["methods"]]
         if header["format"] != _FORMAT or header["slots"] != 1 or len(words) != _word_count(methods):
             raise ValueError
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
             f"{path} is not a metrics file of this version: restart the daemon, which recreates it.",
@@ -202,5 +202,5 @@ def read_totals(daemon: Path, home: Path) -> SessionTotals:
     try:
         totals = json.loads((daemon / SESSIONS).read_bytes())
         return SessionTotals(*totals.get(str(home), ()))
-    except (OSError, ValueError, TypeError, AttributeError):
+    except OSError, ValueError, TypeError, AttributeError:
         return SessionTotals()

@@ -106,7 +106,7 @@ class Status:
         """The start time, if the daemon recorded it."""
         try:
             return datetime.fromisoformat(self.facts["started"])
-        except (KeyError, TypeError, ValueError):
+        except KeyError, TypeError, ValueError:
             return None
 
 
@@ -185,7 +185,7 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
         raise _NoAnswer(error.message) from None
     except MalformedFrame:
         raise _NoAnswer(_NOT_A_DAEMON) from None
-    except (ConnectionResetError, ConnectionAbortedError, BrokenPipeError):
+    except ConnectionResetError, ConnectionAbortedError, BrokenPipeError:
         raise _NoAnswer("It ended the connection instead of answering.") from None
     except TimeoutError:
         raise _NoAnswer(f"It did not answer on {path} within {timeout:g} s.") from None
@@ -207,7 +207,7 @@ def _read_record(path: Path) -> tuple[Mapping[str, Any], str | None]:
         return facts, None
     except FileNotFoundError:
         return {}, None
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return {}, f"{path} is not what a daemon writes."
     except OSError as error:
         return {}, f"{path} cannot be read: {error.strerror}."

@@ -7,14 +7,13 @@ import os
 import socket
 from collections.abc import Callable
 from contextlib import suppress
-from typing import BinaryIO
+from typing import BinaryIO, override
 
 from bridge.server.accept_loop import Keeper
 from bridge.server.daemon import Daemon, tune_process
 from bridge.server.listeners import notify_systemd
 from bridge.server.supervisor import Supervisor
 from bridge.system.processes import DEFECT
-from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
 from contextvars import Context
 from pathlib import Path
+from typing import override
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.accept_loop import Keeper
@@ -20,7 +21,6 @@ from bridge.server.threads import NO_THREADS
 from bridge.store import Passphrase
 from bridge.store.disk.errors import translate_errors
 from bridge.system.sockets import wakeup_pair
-from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 

@@ -89,7 +89,7 @@ def handshake(connection: ssl.SSLSocket) -> bytes:
     """
     try:
         connection.do_handshake()
-    except (ssl.SSLEOFError, ssl.SSLZeroReturnError):
+    except ssl.SSLEOFError, ssl.SSLZeroReturnError:
         raise
     except ssl.SSLError as error:
         # Errors about a certificate have a field of their own.
@@ -125,7 +125,7 @@ class _Context(ssl.SSLContext):
 
         try:
             certificate.verify_directly_issued_by(self.ca)
-        except (ValueError, TypeError, InvalidSignature):
+        except ValueError, TypeError, InvalidSignature:
             return False
         return True
 

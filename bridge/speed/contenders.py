@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from subprocess import DEVNULL, PIPE
-from typing import Protocol
+from typing import Protocol, override
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk, jar_path
@@ -18,7 +18,6 @@ from bridge.speed.measured_hsm import HSMBRIDGE, MeasuredHsm, NotInstalled
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case, Operation
 from bridge.system.processes import kill_with_children
 from bridge.system.streams import wait_for_pipe
-from bridge.typing_override import override
 
 SPEED_JAR = Path(__file__).with_name("speed.jar")
 _PROGRAM = "io.hsmbridge.speed.Speed"
@@ -201,5 +200,5 @@ def parse_rate(output: str, column: int) -> float | None:
     try:
         last = [line for line in output.splitlines() if line.startswith("+F")][-1]
         return float(last.split(":")[3 + column])
-    except (IndexError, ValueError):
+    except IndexError, ValueError:
         return None

@@ -128,12 +128,12 @@ def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
         if key is None:
             raise HsmError(ReturnCode.PIN_INCORRECT, f"Wrong passphrase for the backup {path}.")
         plaintext = AESGCM(key).decrypt(rest[:_NONCE], rest[_NONCE:], header)
-    except (InvalidTag, KeyError, TypeError, ValueError):
+    except InvalidTag, KeyError, TypeError, ValueError:
         raise _changed_error(path) from None
 
     try:
         return _parse(content["created"], plaintext)
-    except (KeyError, TypeError, ValueError, struct.error):
+    except KeyError, TypeError, ValueError, struct.error:
         raise _newer_error(path) from None
 
 

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class _Closable(Protocol):
     def close(self) -> None: ...
 
 
-_Resource = TypeVar("_Resource", bound=_Closable)
-
-
 @contextmanager
-def close_on_error(resource: _Resource) -> Iterator[_Resource]:
+def close_on_error[R: _Closable](resource: R) -> Iterator[R]:
     """Close a new socket, connection, database or storage if the block fails."""
     try:
         yield resource

@@ -186,7 +186,7 @@ def is_removed(descriptor: int, path: Path) -> bool:
 
     try:
         return not os.path.samestat(os.fstat(descriptor), path.stat())
-    except (FileNotFoundError, PermissionError):  # the second, while the deleted file keeps its name
+    except FileNotFoundError, PermissionError:  # the second, while the deleted file keeps its name
         return True
 
 

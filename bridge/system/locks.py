@@ -6,8 +6,7 @@ import os
 import struct
 import sys
 from pathlib import Path
-
-from bridge.typing_override import override
+from typing import override
 
 if sys.platform == "win32":
     from bridge.system import windows

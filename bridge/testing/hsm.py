@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, ExitStack, closing
 from functools import cached_property
 from pathlib import Path
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Unpack
+from typing import TYPE_CHECKING, Any, Unpack, override
 
 from bridge.client.machine_files import LIBRARY, Files
 from bridge.cluster import Cluster
@@ -31,7 +31,6 @@ from bridge.testing.policy import Policy
 from bridge.testing.run_report import build_report, observations_in
 from bridge.testing.templates import fill_home, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder
-from bridge.typing_override import override
 
 if TYPE_CHECKING:
     from bridge.testing.network_access import Endpoint

@@ -14,14 +14,15 @@ import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
+from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, read_options
 from bridge.client.tree import COMPONENTS
 from bridge.engine import HsmError
 from bridge.engine.findings.observations import Observation
-from bridge.engine.fork_safety import Locking, lazy_property, renew_locks_in_forks
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.installation import require_unix
 from bridge.server.home_lock import LOCK
 from bridge.store.disk.private_files import make_folder, replace_file
@@ -31,7 +32,6 @@ from bridge.testing.patches import unpatched_call
 from bridge.testing.run_report import observations_in
 from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.twin.chosen_paths import ChosenPaths
-from bridge.typing_override import override
 
 if TYPE_CHECKING:
     from bridge.testing.daemon_process import DaemonProcess
@@ -132,21 +132,21 @@ class Machine(Locking):
             self._tell_process()
         return self._process
 
-    @lazy_property
+    @cached_property
     def _folder(self) -> Path:
         with self._in_project():
             return self._made.enter_context(closing(TemporaryFolder())).path
 
-    @lazy_property
+    @cached_property
     def _files(self) -> Path:
         make_folder(self._folder / "files")
         return self._folder / "files"
 
-    @lazy_property
+    @cached_property
     def _for_files(self) -> Path:
         return self._made.enter_context(with_plain_path(self._files))
 
-    @lazy_property
+    @cached_property
     def _for_programs(self) -> Path:
         from bridge.testing.pkcs11_library import folder_for_programs
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from bridge.client.machine_files import Files
 from bridge.engine import Session
@@ -15,7 +15,6 @@ from bridge.testing.hsm import JudgedHsm
 from bridge.testing.machine import Machine
 from bridge.testing.patches import require_real_files, unpatched_call
 from bridge.testing.policy import Policy
-from bridge.typing_override import override
 
 if TYPE_CHECKING:
     from bridge.testing.network_access import Endpoint

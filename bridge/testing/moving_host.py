@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from bridge.cluster import Clusters
 from bridge.contract.protocol_frames import encode_success
@@ -12,7 +12,6 @@ from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.jvm.engine import Channel, JPypeHost, Sessions, java_method
 from bridge.testing.patches import unpatched_call
-from bridge.typing_override import override
 
 _ENDED = (
     "This provider has ended with the test that created it. Create it in each test. If a static field keeps it, "

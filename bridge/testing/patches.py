@@ -19,10 +19,7 @@ import threading
 from collections.abc import Callable, Generator, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any, ParamSpec, TypeVar
-
-_Parameters = ParamSpec("_Parameters")
-_Result = TypeVar("_Result")
+from typing import Any
 
 # What tests often replace, and hsmbridge needs. Some patches would even outlast their test: in the keys that later
 # tests share, or in a module that is imported meanwhile, as ssl derives a class from that of socket.
@@ -49,7 +46,7 @@ _OWNERS, _NAMES = zip(*_WATCHED, strict=True)
 
 
 def _present_values() -> list[object]:
-    return list(map(getattr, _OWNERS, _NAMES))
+    return list(map(getattr, _OWNERS, _NAMES, strict=True))
 
 
 _ORIGINALS = _present_values()
@@ -105,11 +102,11 @@ def unpatched() -> Iterator[None]:
         yield
 
 
-def unpatched_call(function: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+def unpatched_call[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Run each call of a function in :func:`unpatched`. Without a patch, this takes about a microsecond."""
 
     @functools.wraps(function)
-    def call(*arguments: _Parameters.args, **keywords: _Parameters.kwargs) -> _Result:
+    def call(*arguments: P.args, **keywords: P.kwargs) -> T:
         __tracebackhide__ = True  # --showlocals would print passwords
         if _present_values() == _ORIGINALS and _active_pyfakefs() is None:
             return function(*arguments, **keywords)
@@ -119,13 +116,13 @@ def unpatched_call(function: Callable[_Parameters, _Result]) -> Callable[_Parame
     return call
 
 
-def unpatched_fixture(
-    function: Callable[_Parameters, Iterator[_Result]],
-) -> Callable[_Parameters, Generator[_Result]]:
+def unpatched_fixture[**P, T](
+    function: Callable[P, Iterator[T]],
+) -> Callable[P, Generator[T]]:
     """Run the set-up and the teardown of a fixture in :func:`unpatched`, and leave the test its patches."""
 
     @functools.wraps(function)
-    def fixture(*arguments: _Parameters.args, **keywords: _Parameters.kwargs) -> Generator[_Result]:
+    def fixture(*arguments: P.args, **keywords: P.kwargs) -> Generator[T]:
         __tracebackhide__ = True
         steps = function(*arguments, **keywords)
         with unpatched():

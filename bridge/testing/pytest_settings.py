@@ -61,7 +61,7 @@ def in_file(config: pytest.Config, name: str) -> Any:
     if name not in known:
         try:
             known[name] = config.getini(f"cloudhsm_{name}")
-        except (TypeError, pytest.UsageError):
+        except TypeError, pytest.UsageError:
             # pytest refuses every type of TOML but the declared one. Unions need pytest 9.2, and have no tables.
             if config.inipath is None or config.inipath.suffix != ".toml":
                 raise

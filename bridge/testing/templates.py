@@ -174,7 +174,7 @@ def _key_of(shape: Shape) -> Hashable:
         if not all(map(is_file, files)):
             return None
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return options, properties, stated_strictness(), contents
 

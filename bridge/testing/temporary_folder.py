@@ -10,6 +10,7 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import override
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
@@ -19,7 +20,6 @@ from bridge.store.disk.throwaway import MARK, PREFIX, is_abandoned, mark_as_thro
 from bridge.system.files import make_private_folder, remove_folder
 from bridge.system.locks import unlock
 from bridge.system.users import is_own
-from bridge.typing_override import override
 
 _REMEDY = "Make room, or name another folder in TMPDIR, or for Java in -Djava.io.tmpdir."
 

@@ -67,7 +67,7 @@ def _is_ca(planned: PlannedKey) -> bool:
         return planned.certificate.is_ca
     try:
         Signer.of(cast(PrivateKey, planned.value), planned.chain[0].der)
-    except (IndexError, ValueError):
+    except IndexError, ValueError:
         return False
     return True
 

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_HSMS
@@ -35,8 +34,6 @@ from bridge.twin.pages import listed_keys
 from bridge.twin.pairs import with_pairs
 from bridge.twin.probe_results import NOT_PROBED, Probed, probed_by
 from bridge.twin.users import planned_users
-
-_Member = TypeVar("_Member", bound=StrEnum)
 
 _NO_MODE = "The files do not give the mode, which older AWS CLIs leave out: use a newer one, or `--mode`"
 
@@ -179,7 +176,7 @@ def _keys(
     return with_material(listed, for_cluster, differences), kms_keys
 
 
-def _option(members: type[_Member], text: str | None) -> _Member | None:
+def _option[M: StrEnum](members: type[M], text: str | None) -> M | None:
     if not text:
         return None
     member = member_of(members, text)

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from benchmarks.installation import THIS, Installation
 from bridge.engine import Attribute, MechanismType
@@ -16,8 +16,6 @@ from bridge.speed.turns import Turn
 from bridge.system.temporary_files import scratch_folder
 
 P256 = bytes.fromhex("06082a8648ce3d030107")  # as EC_PARAMS
-
-_T = TypeVar("_T")
 
 
 class Setup(ExitStack):
@@ -32,11 +30,11 @@ class Setup(ExitStack):
         self.installation = installation
         self._made: dict[Hashable, Any] = {}
 
-    def once(self, make: Callable[..., _T], *arguments: Hashable) -> _T:
+    def once[T](self, make: Callable[..., T], *arguments: Hashable) -> T:
         """Return ``make(self, *arguments)``. All tasks that ask for the same share one result."""
         if (make, arguments) not in self._made:
             self._made[make, arguments] = make(self, *arguments)
-        return cast("_T", self._made[make, arguments])
+        return cast("T", self._made[make, arguments])
 
     def new_folder(self) -> Path:
         """Create a temporary folder."""

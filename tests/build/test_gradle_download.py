@@ -7,16 +7,12 @@ import subprocess
 import sys
 import tarfile
 import zipfile
+from compression import zstd
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import gradle
 import pytest
-
-if sys.version_info >= (3, 14):
-    from compression import zstd
-else:
-    from backports import zstd
 
 SCRIPT = b"#!/bin/sh\n"
 

@@ -42,7 +42,7 @@ GRADLE = Tool("gradle", f"/opt/gradle/bin/{WITH_GRADLE} --no-daemon")
 def make_repository(folder: Path) -> None:
     """Run the manual's command in the checkout, which keeps the runtime's parts. Leave dist/ and .venv alone."""
     (command,) = commands_in(block("make-repository"))
-    command.append("--assume-old=.venv/.gradle")
+    command.append("--assume-old=.venv/.ready")
     environment = {**os.environ, "MAKEFLAGS": "", "ORG_GRADLE_PROJECT_repository": str(folder)}
 
     made = subprocess.run(command, cwd=ROOT, env=environment, input="", capture_output=True, text=True, check=False)

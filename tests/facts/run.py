@@ -4,7 +4,7 @@ Without options, all checks run against hsmbridge's strict mode. With --jar, --m
 only the matching checks run, against that target. HSM_USER and HSM_PASSWORD log in. With --jar, the report also
 compares the public classes of that jar with hsmbridge's.
 
-For a real cluster, clone hsmbridge on a machine with AWS's client, Python 3.11 or newer, a JDK and a C compiler. Run
+For a real cluster, clone hsmbridge on a machine with AWS's client, Python 3.14 or newer, a JDK and a C compiler. Run
 `make` there, and start this with .venv/bin/python. --profile also needs boto3. The runner says what it will do and what
 that costs, and asks. It has never been run against AWS, so try a staging cluster first.
 

@@ -25,7 +25,7 @@ def is_kept_alive(port: int, peer: int) -> bool:
 class SocksHandler(socketserver.StreamRequestHandler):
     """A SOCKS proxy (RFC 1928) for which every name means this computer."""
 
-    server: "SocksServer"
+    server: SocksServer
 
     def read_field(self) -> bytes:
         return self.rfile.read(self.rfile.read(1)[0])

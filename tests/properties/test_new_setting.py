@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
+from shutil import unpack_archive
 from typing import NamedTuple
 
 import pytest
@@ -18,7 +19,6 @@ from bridge.properties.settings import SETTINGS
 from bridge.store.disk.layout import LOGIN, clusters_in
 from bridge.testing.aws import AwsEndpoint
 from bridge.testing.hsm import TemporaryHsm
-from support.archives import unpack
 from support.cli.command import answer, run
 from support.paths import TESTS
 
@@ -147,7 +147,7 @@ def test_each_setting_has_an_effect_to_look_for():
 @pytest.mark.parametrize("way", [by_fixture, by_aws_fixture, by_init, by_container])
 @pytest.mark.parametrize("left_out", ["hsm_type", "mode"])  # an hsm1.medium is in FIPS mode anyway
 def test_each_way_to_create_a_cluster_applies_each_setting(way, left_out, tmp_path):
-    unpack(TESTS / "released/project-0.7.0.tar.gz", tmp_path)  # for its twin and its keystore
+    unpack_archive(TESTS / "released/project-0.7.0.tar.gz", tmp_path)  # for its twin and its keystore
     effects = {name: effect for name, effect in EFFECTS.items() if name != left_out}
     file = tmp_path / "hsmbridge.properties"
     file.write_text("\n".join(effect.line for effect in effects.values()))

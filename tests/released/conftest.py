@@ -9,8 +9,6 @@ from typing import Any
 
 import pytest
 
-from support.archives import unpack
-
 HERE = Path(__file__).parent
 
 
@@ -18,7 +16,7 @@ HERE = Path(__file__).parent
 def released() -> Iterator[Path]:
     """A folder with the ``home``, other files, and ``facts.json``."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # short enough for a Unix socket
-    unpack(HERE / "files-0.1.0.tar.gz", folder)
+    shutil.unpack_archive(HERE / "files-0.1.0.tar.gz", folder)
     (folder / "home").chmod(0o700)
     yield folder
     shutil.rmtree(folder)

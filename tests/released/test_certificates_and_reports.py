@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from datetime import timedelta
 from pathlib import Path
+from shutil import unpack_archive
 from typing import Any
 
 import pytest
@@ -25,7 +26,6 @@ from cryptography.hazmat.primitives.serialization import pkcs12
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.properties.reading import read_properties
-from support.archives import unpack
 from support.aws.container import Container
 from support.cli.command import answer, run
 from support.cli.script import typed
@@ -37,7 +37,7 @@ ORDERS = {"HSM_USER": "orders", "HSM_PASSWORD": "orders-password"}
 @pytest.fixture
 def project(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     with short_folder() as folder:
-        unpack(Path(__file__).with_name("project-0.8.0.tar.gz"), folder)
+        unpack_archive(Path(__file__).with_name("project-0.8.0.tar.gz"), folder)
         monkeypatch.chdir(folder)
         yield folder
 

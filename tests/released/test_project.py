@@ -13,6 +13,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
+from shutil import unpack_archive
 from typing import Any
 
 import pytest
@@ -23,7 +24,6 @@ from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, Role
 from bridge.properties.reading import read_properties
 from bridge.testing.hsm import TemporaryHsm
-from support.archives import unpack
 from support.cli.command import answer, run
 from support.cli.script import typed
 from support.paths import ROOT
@@ -43,7 +43,7 @@ RANDOM = ("check-value", "ec-point", "modulus", "key-length-bytes")
 def project(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """The working directory, after an upgrade of hsmbridge in its place."""
     with short_folder() as folder:
-        unpack(HERE / "project-0.7.0.tar.gz", folder)
+        unpack_archive(HERE / "project-0.7.0.tar.gz", folder)
         # env.sh has no quotes around these paths, and the checkout's may need them.
         installation = folder.with_name("installation")
         (installation / ".venv").mkdir(parents=True)

@@ -23,7 +23,7 @@ class WaitingTool:
         os.close(their_output)
         self.shown = ""
 
-    def __enter__(self) -> "WaitingTool":
+    def __enter__(self) -> WaitingTool:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -161,7 +161,7 @@ def require_signed(request: str, signed: str, anchor: str, now: datetime) -> Non
     for below, above in zip([certificate, *chain], issuers, strict=True):
         try:
             below.verify_directly_issued_by(above)
-        except (ValueError, TypeError, InvalidSignature):
+        except ValueError, TypeError, InvalidSignature:
             if below is certificate:
                 raise invalid("The TrustAnchor did not sign the SignedCert.") from None
             raise invalid(
@@ -186,6 +186,6 @@ def _parse_certificates(text: str, name: str) -> Sequence[x509.Certificate]:
         for each in found:
             len(each.extensions)
             each.public_key()
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise invalid(f"The {name} is not an X.509 certificate in PEM.") from None
     return found

@@ -10,6 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
+from typing import override
 
 from bridge.engine import HsmError
 from bridge.pkcs11 import INTERFACE
@@ -20,7 +21,6 @@ from bridge.server.home_lock import AlreadyServed, is_served
 from bridge.server.listeners import Address
 from bridge.server.threaded_daemon import ThreadedDaemon
 from bridge.store.disk.errors import translate_errors
-from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord
 from bridge.aws.cloudhsm.resource_records import invalid
 
-_Item = TypeVar("_Item")
-_Filters = Mapping[str, Callable[[_Item], str | None]]  # for each filter's name, how to read the value that it compares
+type _Filters[T] = Mapping[
+    str, Callable[[T], str | None]
+]  # for each filter's name, how to read the value that it compares
 
 
 def filter_clusters(
@@ -52,7 +53,7 @@ def filter_backups(backups: Iterable[BackupRecord], params: Mapping[str, Any]) -
     return _apply(backups, wanted, filters)
 
 
-def _apply(records: Iterable[_Item], wanted: Mapping[str, list[str]], filters: _Filters[_Item]) -> list[_Item]:
+def _apply[T](records: Iterable[T], wanted: Mapping[str, list[str]], filters: _Filters[T]) -> list[T]:
     for name in wanted:
         if name not in filters:
             raise invalid(f"There is no filter '{name}'. Choose from {', '.join(filters)}.")

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import count
 from pathlib import Path
-from typing import Any, Final, TypeVar, Unpack
+from typing import Any, Final, Unpack
 
 from bridge.aws.cloudhsm import quotas
 from bridge.aws.cloudhsm.cluster_files import Homes
@@ -44,7 +44,6 @@ BACKUP = RecordKind[BackupRecord]("backup")
 
 PORT: Final = "_port"  # member of a cluster's record: the port at which other machines reach it
 
-_Stored = TypeVar("_Stored", bound=ResourceRecord)
 
 invalid = partial(AwsError, "CloudHsmInvalidRequestException")
 
@@ -125,12 +124,12 @@ class Resources:
         self.subnets = Subnets(self.records)
         self._working = threading.RLock()
 
-    def save(self, kind: RecordKind[_Stored], place: Place, record: _Stored) -> None:
+    def save[R: ResourceRecord](self, kind: RecordKind[R], place: Place, record: R) -> None:
         """Write a resource."""
         self.records.put(kind, place, _identifier_of(record), record)
 
     @contextmanager
-    def editing(self, kind: RecordKind[_Stored], place: Place, record: _Stored) -> Iterator[_Stored]:
+    def editing[R: ResourceRecord](self, kind: RecordKind[R], place: Place, record: R) -> Iterator[R]:
         """Read a resource again, let the block change it, and write it, all in one transaction.
 
         ``record`` itself stays as it is. If the resource no longer exists, the block's changes are dropped.
@@ -169,7 +168,7 @@ class Resources:
         """Return the backup that a call names, as :meth:`require` does."""
         return self.require(BACKUP, call.place, call.params["BackupId"])
 
-    def require(self, kind: RecordKind[_Stored], place: Place, identifier: str) -> _Stored:
+    def require[R: ResourceRecord](self, kind: RecordKind[R], place: Place, identifier: str) -> R:
         """Return a resource.
 
         Raises:

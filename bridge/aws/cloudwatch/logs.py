@@ -15,7 +15,7 @@ from heapq import merge
 from itertools import islice
 from pathlib import Path
 from shutil import rmtree
-from typing import Any, NamedTuple, TypedDict, TypeVar
+from typing import Any, NamedTuple, TypedDict
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
@@ -42,7 +42,6 @@ _DAY = 24 * 60 * 60 * 1000
 _YEARS = (365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653)  # the retentions of a year or more, in days
 _RETENTION_DAYS = (1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, *_YEARS)
 
-_Item = TypeVar("_Item")
 
 _invalid = partial(AwsError, "InvalidParameterException")
 _wrong_token = partial(_invalid, "The specified nextToken is invalid.")
@@ -201,7 +200,7 @@ class Logs(Service):
             output["nextToken"] = _filter_token(names, positions, forward=forward)
         return output
 
-    def newest_first(self, place: Place, group: str, start: int, end: int) -> Generator[StreamEvent, None, None]:
+    def newest_first(self, place: Place, group: str, start: int, end: int) -> Generator[StreamEvent]:
         """Yield a group's events from ``start`` up to but excluding ``end``. This checks no policies."""
         since = self._oldest_time(place, group, start)
         with ExitStack() as stack:
@@ -338,7 +337,7 @@ def _describe_stream(arn: str, name: str, folder: Path) -> Record:
     return stream
 
 
-def _page(items: Sequence[_Item], params: Mapping[str, Any]) -> tuple[Sequence[_Item], dict[str, str]]:
+def _page[T](items: Sequence[T], params: Mapping[str, Any]) -> tuple[Sequence[T], dict[str, str]]:
     start = offset_of(params.get("nextToken"), _wrong_token())
     end = start + (params.get("limit") or _LIST_PAGE_SIZE)
     return items[start:end], next_token("nextToken", end, len(items))

@@ -7,12 +7,10 @@ import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from operator import itemgetter
-from typing import Any, TypeVar
+from typing import Any
 
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Record
-
-_Item = TypeVar("_Item", bound=Mapping[str, Any])
 
 _MAX_KMS_PAGE = {50: 100, 100: 1000}  # by default size; that a higher Limit is not an error is inferred
 
@@ -43,9 +41,9 @@ def next_token(member: str, end: int, length: int) -> dict[str, str]:
     return {}
 
 
-def cloudhsm_page(
-    records: Iterable[_Item], params: Mapping[str, Any], default_size: int, *by: str, newest: bool = True
-) -> tuple[Sequence[_Item], dict[str, str]]:
+def cloudhsm_page[T: Mapping[str, Any]](
+    records: Iterable[T], params: Mapping[str, Any], default_size: int, *by: str, newest: bool = True
+) -> tuple[Sequence[T], dict[str, str]]:
     """Return a page of CloudHSM records, and the member ``NextToken`` if another page follows.
 
     Args:
@@ -56,7 +54,7 @@ def cloudhsm_page(
         AwsError: ``CloudHsmInvalidRequestException`` if the request's token is invalid.
     """
 
-    def order(record: _Item) -> list[Any]:
+    def order(record: T) -> list[Any]:
         return [record[member] for member in by]
 
     ordered = sorted(records, key=order, reverse=newest)
@@ -67,7 +65,7 @@ def cloudhsm_page(
                 ordered = [record for record in ordered if order(record) < last]
             else:
                 ordered = [record for record in ordered if order(record) > last]
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             raise AwsError("CloudHsmInvalidRequestException", "The NextToken is invalid.") from None
 
     size = params.get("MaxResults") or default_size

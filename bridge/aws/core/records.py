@@ -13,7 +13,7 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Generic, NamedTuple, TypedDict, TypeVar
+from typing import Any, NamedTuple, TypedDict
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
@@ -22,7 +22,6 @@ from bridge.system.closing import close_on_error
 Record = dict[str, Any]
 """A request or response, or a part of one. AWS's model lists its fields."""
 
-_Stored = TypeVar("_Stored", bound=Mapping[str, object])
 
 _SETTINGS = ("PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA fullfsync = ON")
 _TABLE = """
@@ -44,7 +43,7 @@ _OF_PLACE = "FROM records WHERE kind=? AND account=? AND region=?"
 _ONE = f"{_OF_PLACE} AND name=?"
 
 
-class RecordKind(str, Generic[_Stored]):
+class RecordKind[R: Mapping[str, object]](str):
     """The name under which records are stored, with the ``TypedDict`` that lists their fields."""
 
 
@@ -159,7 +158,7 @@ class Records:
             finally:
                 self._depth -= 1
 
-    def get(self, kind: RecordKind[_Stored], place: Place, name: str) -> _Stored | None:
+    def get[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place, name: str) -> R | None:
         """Return a copy of a record; None if there is none."""
         text = self._cache.get((kind, place, name))
         if text is None:
@@ -171,19 +170,19 @@ class Records:
                 if not self._depth:  # other threads must not see uncommitted data
                     self._cache[kind, place, name] = text
 
-        record: _Stored | None = json.loads(text)
+        record: R | None = json.loads(text)
         return record
 
-    def all(self, kind: RecordKind[_Stored], place: Place) -> Mapping[str, _Stored]:
+    def all[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place) -> Mapping[str, R]:
         """Return all records of a kind in a place, by name."""
         rows = self._execute(f"SELECT name, content {_OF_PLACE}", kind, *place)
         return {name: json.loads(content) for name, content in rows}
 
-    def page(self, kind: RecordKind[_Stored], place: Place, after: str, limit: int) -> Iterator[_Stored]:
+    def page[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place, after: str, limit: int) -> Iterator[R]:
         """Return the records whose names follow ``after``, sorted by name."""
         return self._select("name>? ORDER BY name LIMIT ?", kind, *place, after, limit)
 
-    def by_key_id(self, kind: RecordKind[_Stored], place: Place, key: str) -> Iterator[_Stored]:
+    def by_key_id[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place, key: str) -> Iterator[R]:
         """Return the records with this ``KeyId``, sorted by name."""
         return self._select(f"{_KEY}=? ORDER BY name", kind, *place, key)
 
@@ -191,7 +190,7 @@ class Records:
         for (content,) in self._execute(f"SELECT content {_OF_PLACE} AND {condition}", *values):
             yield json.loads(content)
 
-    def scan(self, kind: RecordKind[_Stored]) -> Iterator[tuple[Place, str, _Stored]]:
+    def scan[R: Mapping[str, object]](self, kind: RecordKind[R]) -> Iterator[tuple[Place, str, R]]:
         """Return the records of a kind in all accounts and regions."""
         yield from _with_places(self._execute("SELECT account, region, name, content FROM records WHERE kind=?", kind))
 
@@ -200,7 +199,7 @@ class Records:
         rows = self._execute("SELECT DISTINCT region FROM records WHERE kind=? AND account=?", kind, account)
         return [region for (region,) in rows]
 
-    def due(self, kind: RecordKind[_Stored], now: float) -> Iterator[tuple[Place, str, _Stored]]:
+    def due[R: Mapping[str, object]](self, kind: RecordKind[R], now: float) -> Iterator[tuple[Place, str, R]]:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
@@ -210,11 +209,11 @@ class Records:
             rows = self._execute(_DUE_BY, kind, now)
         yield from _with_places(rows)
 
-    def put(self, kind: RecordKind[_Stored], place: Place, name: str, content: _Stored) -> None:
+    def put[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place, name: str, content: R) -> None:
         """Add or replace a record."""
         self._write("INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?, ?)", kind, place, name, json.dumps(content))
 
-    def delete(self, kind: RecordKind[_Stored], place: Place, name: str) -> None:
+    def delete[R: Mapping[str, object]](self, kind: RecordKind[R], place: Place, name: str) -> None:
         """Delete a record if it exists."""
         self._write(f"DELETE {_ONE}", kind, place, name)
 

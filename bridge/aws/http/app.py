@@ -6,6 +6,7 @@ import asyncio
 import re
 from collections.abc import Callable
 from functools import partial
+from typing import override
 from urllib.parse import urlsplit
 
 from starlette.applications import Starlette
@@ -20,7 +21,6 @@ from bridge.aws.core.service import Client
 from bridge.aws.http.batches import Batches
 from bridge.aws.http.signatures import HttpRequest
 from bridge.aws.http.wire_formats import Response as ApiResponse
-from bridge.typing_override import override
 from bridge.upgrades import explain_failure
 
 MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs

@@ -9,11 +9,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from starlette.concurrency import run_in_threadpool
-
-_Result = TypeVar("_Result")
 
 _BATCH_SECONDS = 0.025
 """If a batch takes longer, each call that still waits gets a thread of its own."""
@@ -34,9 +32,9 @@ class Batches:
         self._waiting: list[_Job] = []
         self._dispatcher: asyncio.Task[None] | None = None
 
-    async def run(self, call: Callable[[], _Result]) -> _Result:
+    async def run[T](self, call: Callable[[], T]) -> T:
         """Run a call once, in another thread. Return its result, or raise its exception."""
-        outcome: Future[_Result] = Future()
+        outcome: Future[T] = Future()
         released = asyncio.Event()
         self._waiting.append(_Job(call, outcome, released))
         if self._dispatcher is None or self._dispatcher.done():

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, Protocol, override
 
 import uvicorn
 from anyio.to_thread import current_default_thread_limiter
@@ -24,7 +24,6 @@ from bridge.server.daemon_log import start_log
 from bridge.server.home_lock import AlreadyServed
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import options_for_hsm
-from bridge.typing_override import override
 
 _GRACE_SECONDS = 5
 _BYTES_PER_TURN = 4096  # read from one client before others get their turn

@@ -57,7 +57,7 @@ def _matches_arn(value: str, pattern: str, variables: Variables) -> bool:
 
     parts = value.split(":", 5)
     patterns = glob.split(":", 5)
-    return len(parts) == len(patterns) == 6 and all(map(fnmatchcase, parts, patterns))
+    return len(parts) == len(patterns) == 6 and all(map(fnmatchcase, parts, patterns, strict=True))
 
 
 def _glob(pattern: str, variables: Variables) -> str | None:

@@ -143,7 +143,7 @@ def usual_region() -> str:
     config = os.environ.get("AWS_CONFIG_FILE") or "~/.aws/config"
     try:
         region = region or load_config(config)["profiles"]["default"]["region"]
-    except (BotoCoreError, KeyError):
+    except BotoCoreError, KeyError:
         return FIRST_REGION
 
     if is_region(str(region)):

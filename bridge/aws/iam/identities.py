@@ -8,7 +8,7 @@ import secrets
 import time
 from base64 import b32encode
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, TypedDict, TypeVar
+from typing import Any, TypedDict
 
 from bridge.aws.core.errors import AwsError, invalid_token
 from bridge.aws.core.findings import PROPAGATION_SECONDS, Findings
@@ -64,8 +64,6 @@ _ROLE_NAME = re.compile(r"(?:[\w+=,.@-]+/)*[\w+=,.@-]{1,64}", re.ASCII)
 _PRINCIPAL = re.compile(r"arn:[^:]+:(iam|sts)::([0-9]{12}):(user|role|assumed-role)/(.+)")
 
 UserSummary = TypedDict("UserSummary", {"account": str, "user": str, "access-keys": list[str]})
-
-_Removable = TypeVar("_Removable", Role, IdentityProvider)
 
 
 def twin_place(records: Records) -> Place | None:
@@ -269,7 +267,7 @@ class Identities:
         role = name.rpartition("/")[0]
         return service == "sts" and role in map(_without_path, self.roles_of(account))
 
-    def delete(self, kind: RecordKind[_Removable], account: str, name: str) -> None:
+    def delete[T: (Role, IdentityProvider)](self, kind: RecordKind[T], account: str, name: str) -> None:
         """Delete a role, which ends its sessions, or an identity provider.
 
         Raises:

@@ -8,7 +8,7 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudtrail import TrailFile
@@ -40,9 +40,6 @@ from bridge.aws.kms.model import ALIAS, CONNECTED, KEY, STORE, KeyState, KeyStor
 from bridge.aws.kms.quotas import count_use
 from bridge.aws.kms.xks_client import ExternalKey
 from bridge.engine import HsmError, ReturnCode
-
-_Result = TypeVar("_Result")
-_Scheduled = TypeVar("_Scheduled", bound=Scheduled)
 
 _RETRY_SECONDS = 10.0
 _log = logging.getLogger(__name__)
@@ -140,8 +137,8 @@ class KmsBase:
             yield key
             self.save(key)
 
-    def process_due(
-        self, kind: RecordKind[_Scheduled], change: Callable[[Place, _Scheduled, float], None], now: float
+    def process_due[S: Scheduled](
+        self, kind: RecordKind[S], change: Callable[[Place, S, float], None], now: float
     ) -> None:
         """Apply a change to each record that is due, and retry later if it fails."""
         for place, name, record in list(self.records.due(kind, now)):
@@ -180,7 +177,7 @@ class KmsBase:
         """Return whether the key was deleted directly in the customer's cluster."""
         try:
             return not self.hsm_of(key).has_key(backing_key(key))
-        except (AwsError, HsmError):
+        except AwsError, HsmError:
             return False  # unknown while no HSM can be reached
 
     def hsm_of(self, key: KmsKey) -> BackingHsm:
@@ -259,13 +256,13 @@ class KmsBase:
                 raise invalid_input("") from None
             raise
 
-    def run_in_hsm(self, key: KmsKey, work: Callable[[BackingHsm], _Result]) -> _Result:
+    def run_in_hsm[T](self, key: KmsKey, work: Callable[[BackingHsm], T]) -> T:
         """Call a function with the HSM of a key; see :meth:`run_in_store` for a key in a customer's cluster."""
         if "CloudHsmClusterId" not in key:
             return work(self.hsm_of(key))
         return self.run_in_store(key["CustomKeyStoreId"], lambda: work(self.hsm_of(key)))
 
-    def run_in_store(self, identifier: str, work: Callable[[], _Result]) -> _Result:
+    def run_in_store[T](self, identifier: str, work: Callable[[], T]) -> T:
         """Call a function that uses a store. If the cluster fails, log in again and retry once.
 
         Raises:

@@ -103,7 +103,7 @@ class KeyDeletion(KmsBase):
         """Try to destroy a material in its HSM, and return the status for the CloudTrail event."""
         try:
             self.hsm_of(key).destroy(backing_key(key, material))
-        except (AwsError, HsmError):
+        except AwsError, HsmError:
             return "FAILURE"
         return "SUCCESS"
 

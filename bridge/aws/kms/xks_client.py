@@ -9,7 +9,7 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cache, partial
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
@@ -29,8 +29,6 @@ from bridge.aws.xks.request_handling import SERVICE
 from bridge.aws.xks.server import record_of
 from bridge.engine.errors import Picklable
 from bridge.engine.mechanisms.gcm import IV_BYTES
-
-_Found = TypeVar("_Found")
 
 _AWS_TIMEOUT = 0.25  # seconds
 _TIMEOUT = 5  # seconds; a busy test machine needs more time than AWS allows
@@ -87,7 +85,7 @@ class Proxy(NamedTuple):
         """Run a health check; see :meth:`send`."""
         self.send("health", {}, lambda found: found.text("xksProxyVendor"))
 
-    def send(self, target: str, fields: Mapping[str, Any], read: Callable[[Fields], _Found], key: str = "") -> _Found:
+    def send[T](self, target: str, fields: Mapping[str, Any], read: Callable[[Fields], T], key: str = "") -> T:
         """Send a request, and return the response as parsed by ``read``.
 
         Args:

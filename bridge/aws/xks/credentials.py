@@ -103,6 +103,6 @@ class Credentials:
             credential = stored["XksProxyAuthenticationCredential"]
             if credential["AccessKeyId"] == key and _SECRET.fullmatch(credential["RawSecretAccessKey"]):
                 return credential["RawSecretAccessKey"]
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             pass
         raise HsmError(ReturnCode.DEVICE_ERROR, f"{file} is damaged: remove it, and add another access key.")

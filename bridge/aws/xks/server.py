@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from cryptography import x509
 from cryptography.x509.oid import NameOID
@@ -32,7 +32,6 @@ from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 from bridge.store.disk.sqlite import DATABASE
 from bridge.system.files import make_private_folder
 from bridge.system.process_privacy import forget_secrets
-from bridge.typing_override import override
 
 ADDRESS = Address("127.0.0.1", 2226)  # Next to CloudHSM's ports. It is fixed, because KMS stores it.
 
@@ -199,7 +198,7 @@ def _host_name(certificate: Path) -> str:
     try:
         names = found.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         return names.get_values_for_type(x509.DNSName)[0]
-    except (x509.ExtensionNotFound, IndexError):
+    except x509.ExtensionNotFound, IndexError:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The certificate {certificate} names no host.") from None
 
 

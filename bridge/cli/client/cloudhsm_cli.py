@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -13,7 +13,6 @@ from bridge.cli.terminal.help import SETTINGS
 from bridge.cli.terminal.output import readable_usage
 from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.client.tree import Component
-from bridge.typing_override import override
 
 _HELP = """hsmbridge in the place of AWS's cloudhsm-cli.
 

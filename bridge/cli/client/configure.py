@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -29,7 +29,6 @@ from bridge.client.configuration import has_address
 from bridge.client.tree import Component
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
-from bridge.typing_override import override
 
 _HELP = """hsmbridge in the place of AWS's configure-{name}.
 

@@ -6,6 +6,7 @@ import os
 import stat
 from contextlib import suppress
 from pathlib import Path
+from typing import override
 
 from bridge.cli.configuration.editor import ConfigEditor
 from bridge.client.configuration import Configuration, default_cluster, default_logging, has_address
@@ -13,7 +14,6 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import DEFAULT_PORT, Entry
 from bridge.quoting import printable
 from bridge.store.disk.private_files import replace_file, sync, write_new
-from bridge.typing_override import override
 
 _ORDER = ("client_cert_path", "client_key_path", "hsm_ca_file", "cluster_id", "servers")
 """The first keys of a cluster's entry, in AWS's order."""

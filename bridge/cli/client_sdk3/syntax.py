@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from getpass import getpass
 from pathlib import Path
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 import click
 
@@ -29,8 +29,6 @@ class Tool(Protocol):
     def record_error(self, error: HsmError) -> None:
         """Record the error of the current command for the report."""
 
-
-_Tool = TypeVar("_Tool", bound=Tool)
 
 _WORD = re.compile(r'"([^"]*)"|(\S+)')
 _PART = re.compile(r"(?P<optional>\[?)(?:(?P<option>-\w+)(?: <(?P<value>[^>]+)>)?|<(?P<argument>[^>]+)>)")
@@ -96,10 +94,10 @@ def _parse_number(name: str, text: str) -> int:
 
 
 @dataclass(frozen=True)
-class Command(Generic[_Tool]):
+class Command[AnyTool: Tool]:
     """A command. Help and parser share its syntax: ``<argument>``, ``-option <value>``, ``-flag``, ``[optional]``."""
 
-    run: Callable[[_Tool, Arguments], None]
+    run: Callable[[AnyTool, Arguments], None]
     summary: str
     syntax: str = ""
 
@@ -138,15 +136,15 @@ class Command(Generic[_Tool]):
         return args, words[position:]
 
 
-class Table(Generic[_Tool]):
+class Table[AnyTool: Tool]:
     """The commands of a tool."""
 
-    def __init__(self, commands: Mapping[str, Command[_Tool]], unsupported: Mapping[str, str]) -> None:
+    def __init__(self, commands: Mapping[str, Command[AnyTool]], unsupported: Mapping[str, str]) -> None:
         """``unsupported`` gives advice for the commands and options that only AWS's tools have."""
         self._commands = commands
         self._unsupported = unsupported
 
-    def run(self, tool: _Tool, words: Sequence[str], *, several: bool = False) -> Sequence[str]:
+    def run(self, tool: AnyTool, words: Sequence[str], *, several: bool = False) -> Sequence[str]:
         """Run the first command in ``words``, and return the rest.
 
         Args:
@@ -279,7 +277,9 @@ def quit_tool(tool: object, args: Arguments) -> None:
     raise Quit
 
 
-def run_prompt(terminal: Terminal, prompt: Callable[[], str], table: Table[_Tool], tool: _Tool) -> None:
+def run_prompt[AnyTool: Tool](
+    terminal: Terminal, prompt: Callable[[], str], table: Table[AnyTool], tool: AnyTool
+) -> None:
     """Read and run commands until the user quits."""
     while True:
         try:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -12,7 +12,6 @@ from bridge.cli.session.envelope import JsonCommand
 from bridge.cli.session.selection import CONNECTION_OPTIONS, FOR_ONE_COMMAND, TREE_OPTIONS, tree_cli
 from bridge.cli.terminal.help import Command, HelpGroup, environment
 from bridge.contract.remedies import for_component
-from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
     "HSMBRIDGE_HOME",

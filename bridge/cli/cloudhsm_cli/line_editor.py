@@ -6,6 +6,7 @@ import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import override
 
 import click
 import platformdirs
@@ -23,7 +24,6 @@ from bridge.store.disk.layout import HISTORY
 from bridge.store.disk.private_files import make_folder
 from bridge.system.files import open_file
 from bridge.system.users import restrict
-from bridge.typing_override import override
 
 _PROMPT = "aws-cloudhsm > "
 _NEXT_PROMPT = "> "
@@ -103,7 +103,7 @@ def typed_lines() -> Iterator[str]:
     """Yield the lines that the user types or pastes, until Ctrl-D. Ctrl-C discards all lines of a command."""
     try:
         history = History(history_file(platformdirs.user_state_path("hsmbridge", appauthor=False) / HISTORY))
-    except (OSError, RuntimeError):  # a user without a home, or a read-only one
+    except OSError, RuntimeError:  # a user without a home, or a read-only one
         history = History(None)
     editor = PromptSession[str](history=history, complete_while_typing=False)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import cast
+from typing import cast, override
 
 import click
 
@@ -15,7 +15,6 @@ from bridge.cli.session.login import Credentials, interactive_session, named_cre
 from bridge.cli.session.prompts import ask_path
 from bridge.cli.terminal.options import file_option
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.typing_override import override
 
 SIGNED_FILE = "Enter signed token file path (press enter if same as the unsigned token file)"
 

@@ -100,7 +100,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
                 for handle in handles:
                     session.destroy(handle)
                 raise
-            except (KeyboardInterrupt, SystemExit):  # Ctrl-C, or another signal
+            except KeyboardInterrupt, SystemExit:  # Ctrl-C, or another signal
                 click.echo("Keys may be in the HSM without their certificates: repeat the command.", err=True)
                 raise
 

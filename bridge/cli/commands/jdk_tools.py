@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from textwrap import indent
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import click
 
@@ -25,7 +25,6 @@ from bridge.cli.terminal.loading import loading_modules
 from bridge.cli.terminal.options import file_option
 from bridge.quoting import printable
 from bridge.system.streams import is_terminal
-from bridge.typing_override import override
 
 if TYPE_CHECKING:
     from bridge.cli.session.login import Credentials

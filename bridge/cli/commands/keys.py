@@ -58,7 +58,7 @@ def keys(as_json: bool) -> None:
 def _print_columns(rows: list[tuple[str, ...]]) -> None:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
-        cells = map(str.ljust, row, widths)
+        cells = map(str.ljust, row, widths, strict=True)
         click.echo("  ".join(cells).rstrip())
 
 

@@ -133,7 +133,7 @@ def _parse_signature(path: Path, entry: object) -> Signature:
 def _base64_field(path: Path, entry: Mapping[str, object], name: str) -> bytes:
     try:
         return base64_bytes(str(entry[name]))
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         raise _token_error(path, _INVALID, f"its {name} is not Base64") from None
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -19,7 +19,6 @@ from bridge.engine.notations import with_cli_names
 from bridge.quoting import printable_json
 from bridge.store.disk.layout import default_home, option_for_home
 from bridge.system.ci_logs import escape_ci_commands
-from bridge.typing_override import override
 
 _REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.core.errors": "AwsError"}
 

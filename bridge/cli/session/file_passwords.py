@@ -6,13 +6,13 @@ import os
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import override
 
 import click
 
 from bridge.cli.session.prompts import ask_secret
 from bridge.importing.passwords import SOURCE_PASSWORD, Passwords
 from bridge.system.streams import is_terminal
-from bridge.typing_override import override
 
 
 class AskedPasswords(Passwords):

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import click
 
 from bridge.spellings import member_of
-from bridge.typing_override import override
 
 Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
 

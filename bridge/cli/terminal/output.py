@@ -9,14 +9,13 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import Any, TextIO, cast
+from typing import Any, TextIO, cast, override
 
 import click
 
 from bridge.quoting import message_line, shorten
 from bridge.system.ci_logs import escape_ci_commands
 from bridge.system.streams import is_broken_pipe, open_unbuffered
-from bridge.typing_override import override
 
 # From sysexits.h, which Python has on some platforms only.
 _EX_IOERR = 74

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import click
 
 from bridge.cli.terminal.options import Decorator, file_option
 from bridge.precious_files import Kind, refuse_same_file, refuse_to_replace
-from bridge.typing_override import override
 
 
 class OutputOption(click.Option):

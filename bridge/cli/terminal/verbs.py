@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import click
 
 from bridge.cli.terminal.help import HelpGroup
-from bridge.typing_override import override
 
 
 class Verb(NamedTuple):

@@ -35,7 +35,7 @@ def _unsupported_key(der: bytes) -> str:
     """Return the kind of a certificate's key if AWS lacks it; otherwise nothing."""
     try:
         key = public_key(der)
-    except (UnsupportedAlgorithm, ValueError):
+    except UnsupportedAlgorithm, ValueError:
         return "an unknown algorithm"
 
     if isinstance(key, rsa.RSAPublicKey):

@@ -5,10 +5,6 @@ from __future__ import annotations
 import itertools
 import threading
 from collections import OrderedDict
-from typing import TypeVar
-
-_Key = TypeVar("_Key")
-_Value = TypeVar("_Value")
 
 _MAX_RECENT = 4096
 _NUMBERS = itertools.count(1)
@@ -23,10 +19,10 @@ CALLER = _Caller()
 """``CALLER.thread`` is a number of this thread. A door replaces it, for each request, by that of its client's."""
 
 
-class Recent(OrderedDict[_Key, _Value]):
+class Recent[K, V](OrderedDict[K, V]):
     """A mapping of bounded size, for the state of callers whose end nobody announces."""
 
-    def keep(self, key: _Key, value: _Value) -> _Value:
+    def keep(self, key: K, value: V) -> V:
         """Store and return a value, and forget the one that was stored longest ago if there are too many."""
         self[key] = value
         self.move_to_end(key)

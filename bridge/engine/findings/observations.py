@@ -5,9 +5,7 @@ from __future__ import annotations
 import hmac
 from collections.abc import Iterator
 from enum import StrEnum
-from typing import NamedTuple
-
-from bridge.typing_override import override
+from typing import NamedTuple, override
 
 AVAILABILITY_CHECK = "availability-check"
 """The name for token keys that were created or found while the key availability check was on."""

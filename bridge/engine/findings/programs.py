@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from enum import StrEnum
-from typing import Self
+from typing import Self, override
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.clues import Lookups
@@ -15,7 +15,6 @@ from bridge.engine.findings.missing_keys import MissingKeys
 from bridge.engine.findings.observations import ObservationCounts
 from bridge.engine.findings.rules.ways import JDK_TOOLS
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.typing_override import override
 
 _TOOLS = JDK_TOOLS | {"openssl", "p11tool", "pkcs11-tool"}
 """Their users have no code that a test could repeat."""

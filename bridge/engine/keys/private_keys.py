@@ -88,14 +88,14 @@ def load_private_key(der: bytes) -> PrivateKeyTypes:
         numbers = key.private_numbers()
         if all((numbers.public_numbers.e, numbers.d, numbers.p, numbers.q, numbers.dmp1, numbers.dmq1, numbers.iqmp)):
             return key
-    except (ValueError, TypeError, InternalError, UnsupportedAlgorithm):
+    except ValueError, TypeError, InternalError, UnsupportedAlgorithm:
         pass
 
     if len(der) > MAX_ENCODED_KEY_BYTES:
         raise ValueError("It is too long for a private key.")
     try:
         return _rebuild(parts(to_der(der)))
-    except (IndexError, TypeError, InternalError):
+    except IndexError, TypeError, InternalError:
         raise ValueError("It is not a private key.") from None
 
 

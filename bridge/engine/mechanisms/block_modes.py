@@ -155,7 +155,7 @@ def _keep(kept: KeptCiphers | None, next_iv: bytes, context: CipherContext) -> N
     kept[next_iv] = context
 
 
-def _run(context: CipherContext, data: Data) -> Data:
+def _run(context: CipherContext, data: Data) -> Data:  # noqa: UP047 - other modules share `Data`
     """Process whole blocks, or in CTR mode any data; these leave nothing for ``finalize``."""
     if isinstance(data, bytes):
         return context.update(data)

@@ -83,7 +83,7 @@ def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: by
         cipher = AES.new(key, AES.MODE_GCM, nonce=iv, mac_len=tag_bytes)
         cipher.update(parameter.aad)
         return cipher.decrypt_and_verify(data[:-tag_bytes], data[-tag_bytes:])
-    except (InvalidTag, ValueError):
+    except InvalidTag, ValueError:
         raise HsmError(
             ReturnCode.AEAD_DECRYPT_FAILED,
             "The AES-GCM tag does not match: another key, IV or AAD was used, or the data were changed.",

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.fork_safety import lazy_property
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.keys.material import Key, load
@@ -38,22 +38,22 @@ class HsmObject:
             raise AssertionError("secret values belong in material")
         object.__setattr__(self, "attributes", MappingProxyType(dict(self.attributes)))
 
-    @lazy_property
+    @cached_property
     def key(self) -> Key:
         """The parsed key."""
         return load(self.object_class, self.material)
 
-    @lazy_property
+    @cached_property
     def allowed(self) -> frozenset[Attribute]:
         """The attributes that are true, for quick checks of what the key may do."""
         return frozenset(name for name, value in self.attributes.items() if value is True)
 
-    @lazy_property
+    @cached_property
     def object_class(self) -> ObjectClass:
         """Public, private or secret key."""
         return ObjectClass(number(self.attributes, Attribute.CLASS))
 
-    @lazy_property
+    @cached_property
     def key_type(self) -> KeyType:
         """The algorithm family that the key belongs to."""
         return KeyType(number(self.attributes, Attribute.KEY_TYPE))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 import hmac
 from collections.abc import Callable, Collection, Sequence
-from typing import TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.audit import Entry
@@ -14,8 +13,6 @@ from bridge.engine.model.quorum import NO_KEY, OFF, Approval, KeyQuorum, Service
 from bridge.engine.model.users import Role, User
 from bridge.engine.operations.context import Context
 from bridge.engine.state.storage import Transaction
-
-_Result = TypeVar("_Result")
 
 
 def approve(
@@ -51,13 +48,13 @@ def approve(
     transaction.delete(token)
 
 
-def with_approvals(
+def with_approvals[T](
     context: Context,
     service: Service,
     approvals: Sequence[tuple[HsmObject, Approval | None]],
-    work: Callable[[Transaction | None], _Result],
+    work: Callable[[Transaction | None], T],
     entry: Entry | None = None,
-) -> _Result:
+) -> T:
     """Run ``work`` and consume the approvals of its keys, both or neither.
 
     Args:

@@ -128,11 +128,11 @@ class Crypto(Part):
 
         del self._ivs[parameter.iv]
         try:
-            ciphertext = self._use("encrypt", handle, number, parameter, data)
+            sealed: Data = self._use("encrypt", handle, number, parameter, data)
         except BaseException:
             self._ivs[parameter.iv] = None  # nothing was encrypted with it
             raise
-        return ciphertext
+        return sealed
 
     @operation(quick=True)
     def decrypt(self, handle: int, number: int, data: Data, parameter: Parameter | None = None) -> Data:

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple, TypeVar
-
-_Function = TypeVar("_Function", bound=Callable[..., Any])
+from typing import Any, NamedTuple
 
 
 class Marks(NamedTuple):
@@ -25,12 +23,12 @@ class Marks(NamedTuple):
     everywhere: bool = False
 
 
-def operation(
+def operation[F: Callable[..., Any]](
     *, quick: bool = False, later: int = 0, name: str = "", everywhere: bool = False
-) -> Callable[[_Function], _Function]:
+) -> Callable[[F], F]:
     """Mark a method of a session; public methods without marks are operations too."""
 
-    def mark(function: _Function) -> _Function:
+    def mark(function: F) -> F:
         function.marks = Marks(quick, later, name, everywhere)  # type: ignore[attr-defined] # may have any
         return function
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import hmac
 from collections.abc import Collection, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute
@@ -18,8 +17,6 @@ from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
 from bridge.engine.operations.new_keys import crypto_users, put_keys, require_kind
 from bridge.engine.operations.users import add_user, require_logged_out, require_managed_role
-
-_Masked = TypeVar("_Masked", HsmObject, User)
 
 _NOUNS = {HsmObject: "key", User: "user"}
 
@@ -126,7 +123,7 @@ class Masking(Part):
                 transaction.put(source)
                 return source.info
 
-    def _unmask(self, blob: bytes, kind: type[_Masked]) -> _Masked:
+    def _unmask[M: (HsmObject, User)](self, blob: bytes, kind: type[M]) -> M:
         found = self._hsm.masker.unmask(blob)
         if not isinstance(found, kind):
             raise HsmError(

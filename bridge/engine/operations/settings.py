@@ -239,7 +239,7 @@ def _parse_anchor(given: bytes) -> str:
             found = split_sequences(given)
         # OpenSSL will use the anchor. It accepts old certificates that cryptography refuses.
         ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_verify_locations(cadata=b"".join(found))
-    except (ValueError, ssl.SSLError):
+    except ValueError, ssl.SSLError:
         raise HsmError(
             ReturnCode.DATA_INVALID,
             "Invalid Certificate: it is not an X.509 certificate in PEM. "

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from typing import Any, TypeVar
+from typing import Any
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, KeyType, ObjectClass
@@ -15,7 +15,6 @@ from bridge.engine.model.templates import class_name
 from bridge.engine.operations.context import Context
 
 Function = Callable[..., Any]
-_Function = TypeVar("_Function", bound=Function)
 
 _MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
 """Uses whose results could be turned into a signature."""
@@ -71,9 +70,9 @@ def check_usage(
     return function
 
 
-def check_mechanism(
-    context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
-) -> _Function:
+def check_mechanism[F: Function](
+    context: Context, entry: Mechanism, operation: str, function: F | None, *given: object
+) -> F:
     """Return ``function``, if the mechanism has it and the HSM's mode allows it.
 
     Args:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from typing import override
 
 from bridge.engine.model.audit import Event
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.state.key_index import NO_VERSION
 from bridge.engine.state.storage import Record, Transaction
-from bridge.typing_override import override
 
 
 class ChangeRecorder(Transaction):

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 import threading
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import NamedTuple, override
 from weakref import WeakKeyDictionary, WeakSet
 
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.state.session import KeyEnd, SavedKeys, SessionState
-from bridge.typing_override import override
 
 _Saved = WeakKeyDictionary[SessionState, SavedKeys]
 

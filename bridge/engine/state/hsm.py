@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from typing import TypeVar
+from typing import override
 from weakref import WeakKeyDictionary
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
@@ -29,10 +29,6 @@ from bridge.engine.state.peers import Peers
 from bridge.engine.state.session import Presence
 from bridge.engine.state.session_key_count import SessionKeyCount
 from bridge.engine.state.storage import Changes, Storage, Transaction
-from bridge.typing_override import override
-
-_Name = TypeVar("_Name")
-_Value = TypeVar("_Value")
 
 _SESSION_OPCODES = frozenset({Opcode.LOGIN, Opcode.LOGOUT, Opcode.CLOSE_SESSION})
 
@@ -410,7 +406,7 @@ def _never_current(_generation: int) -> bool:
     return False
 
 
-def _merge(old: dict[_Name, _Value], changes: Mapping[_Name, _Value | None], *, complete: bool) -> dict[_Name, _Value]:
+def _merge[N, V](old: dict[N, V], changes: Mapping[N, V | None], *, complete: bool) -> dict[N, V]:
     """Return a new mapping with the changes; readers may still use the old one."""
     if complete:
         after = changes

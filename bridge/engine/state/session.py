@@ -7,7 +7,7 @@ import threading
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from enum import StrEnum
-from typing import NamedTuple, Protocol
+from typing import NamedTuple, Protocol, override
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.callers import Recent
@@ -17,7 +17,6 @@ from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session_key_count import SessionKeyCount
-from bridge.typing_override import override
 
 
 class Presence(Protocol):

@@ -96,7 +96,7 @@ class AuditLog:
             head = Head(length, reboots, generation, b"")
             link = self._sealer.open(AUDIT_NAME, length, _authenticated_part(head), sealed)
             return head._replace(link=link)
-        except (SealBroken, TypeError, AttributeError, OverflowError, ValueError):
+        except SealBroken, TypeError, AttributeError, OverflowError, ValueError:
             raise tampering_error(self._home, "the head of its audit log fails its integrity check") from None
 
     def _put(self, connection: Connection, head: Head) -> None:
@@ -161,7 +161,7 @@ def decode_record(home: Path, sequence: int, content: bytes) -> Record:
         fields["opcode"] = Opcode(fields["opcode"])
         reboots = fields.pop("reboots")
         return Record(sequence, reboots, Event(**fields))
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         raise wrong_record_error(home, sequence, "is not what was written") from None
 
 

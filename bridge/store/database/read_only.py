@@ -6,7 +6,7 @@ import sqlite3
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
-from typing import TypeVar
+from typing import override
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.audit import Event
@@ -19,15 +19,13 @@ from bridge.store.disk.sqlite import DATABASE, connect, log_of
 from bridge.store.formats.sealer import Sealer
 from bridge.system import real_time
 from bridge.system.closing import close_on_error
-from bridge.typing_override import override
 
 _Stamp = tuple[tuple[int, int, int], ...]  # the inode, size and modification time of each file
-_Result = TypeVar("_Result")
 
 _TICK_NS = 20_000_000  # Linux before 6.13 gives all writes within 10 ms the same time
 
 
-def retry_if_modified(file: Path, read: Callable[[], _Result], tries: int = 5) -> _Result:
+def retry_if_modified[T](file: Path, read: Callable[[], T], tries: int = 5) -> T:
     """Read from a database, and retry if that fails while another process writes it.
 
     Without write access SQLite may be unable to lock it: https://sqlite.org/wal.html#readonly
@@ -36,7 +34,7 @@ def retry_if_modified(file: Path, read: Callable[[], _Result], tries: int = 5) -
     before = _stamp(files)
     try:
         return read()
-    except (HsmError, OSError, sqlite3.Error):
+    except HsmError, OSError, sqlite3.Error:
         if tries == 1 or _stamp(files) == before:
             raise
     return retry_if_modified(file, read, tries - 1)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cached_property
 from pathlib import Path
 from sqlite3 import Connection
-from typing import Any
+from typing import Any, override
 
-from bridge.engine.fork_safety import lazy_property
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.users import Role
 from bridge.engine.state.storage import Changes, Encoded, StoredKey
@@ -28,7 +28,6 @@ from bridge.store.formats.records import (
     USER,
 )
 from bridge.store.formats.sealer import SealBroken, Sealer
-from bridge.typing_override import override
 
 _RECORDS = "SELECT name, generation, readable, sealed FROM records"
 _ALL = f"{_RECORDS} WHERE sealed IS NOT NULL"
@@ -60,7 +59,7 @@ class SealedKey(StoredKey):
         self._row = row
         _, _, self._readable, _ = row
 
-    @lazy_property
+    @cached_property
     def label_and_class(self) -> tuple[str, int]:
         """See :class:`StoredKey`."""
         try:
@@ -75,12 +74,12 @@ class SealedKey(StoredKey):
             return False
         return super().has_label(label)
 
-    @lazy_property
+    @cached_property
     def version(self) -> int:
         """See :class:`StoredKey`."""
         return record_format.version_of(self._readable)
 
-    @lazy_property
+    @cached_property
     def _material(self) -> bytes | None:
         try:
             return self._sealer.open(*self._row)
@@ -92,7 +91,7 @@ class SealedKey(StoredKey):
     def is_intact(self) -> bool:
         return self._material is not None
 
-    @lazy_property
+    @cached_property
     def key(self) -> HsmObject:
         """See :class:`StoredKey`."""
         if self._material is None:

@@ -48,7 +48,7 @@ def migrate(connection: Connection, home: Path) -> None:
     if 0 < version < _ONE_TABLE:
         try:
             connection.executemany(INSERT, _old_records(connection, existing))
-        except (TypeError, AttributeError, OverflowError, ValueError):
+        except TypeError, AttributeError, OverflowError, ValueError:
             raise tampering_error(home, "a record has an invalid name") from None
     for table in existing.intersection(_OLD_TABLES):
         connection.execute(f"DROP TABLE {table}")
@@ -57,7 +57,7 @@ def migrate(connection: Connection, home: Path) -> None:
     connection.execute("INSERT INTO schema_version (version) VALUES (?)", (VERSION,))
 
 
-def _old_records(connection: Connection, existing: set[str]) -> Iterator[tuple[bytes, int, bytes, bytes]]:
+def _old_records(connection: Connection, existing: set[str]) -> Iterator[tuple[object, ...]]:
     """Yield the records of the old tables; their seals stay valid, since names and generations do not change."""
     for handle, *rest in connection.execute("SELECT handle, generation, readable, sealed FROM objects"):
         yield object_name(handle), *rest

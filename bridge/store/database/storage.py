@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from sqlite3 import Connection
+from typing import override
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
@@ -23,7 +24,6 @@ from bridge.store.disk.layout import GENERATION
 from bridge.store.formats.records import SETTINGS_NAME, encode
 from bridge.store.formats.sealer import Sealer
 from bridge.system import real_time
-from bridge.typing_override import override
 
 _HANDLE_BATCH = 1024
 
@@ -111,7 +111,7 @@ class SqlStorage(Storage, Locking):
         try:
             if not self._closed and self._counter.is_newest(generation):
                 return True
-        except (ValueError, OSError):
+        except ValueError, OSError:
             # Another thread may have closed the counter just now.
             self._require_open()
             raise

@@ -10,7 +10,7 @@ import json
 import secrets
 import struct
 from collections.abc import Callable, Mapping
-from typing import Self
+from typing import Self, override
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -21,7 +21,6 @@ from bridge.engine.model.users import User
 from bridge.engine.state.storage import Masker
 from bridge.store.formats.records import decode_object, decode_user, encode_object, encode_user
 from bridge.store.formats.sealer import Sealer
-from bridge.typing_override import override
 
 _HEADER = struct.Struct(">4sBB16s")
 _MAGIC = b"HSMM"
@@ -95,7 +94,7 @@ class MaskingKey(Masker):
             readable = content[_CONTENT.size : _CONTENT.size + length]
             secret = content[_CONTENT.size + length :]
             return _DECODERS[kind](handle, readable, secret)
-        except (InvalidTag, struct.error, KeyError, TypeError, ValueError):
+        except InvalidTag, struct.error, KeyError, TypeError, ValueError:
             # A newer hsmbridge may have masked attributes or roles that this one lacks.
             raise _unreadable_error() from None
 

@@ -47,7 +47,7 @@ class Sealer:
         key, bound = self._context(name, generation, readable)
         try:
             return AESGCM(key).decrypt(sealed[:_NONCE], sealed[_NONCE:], bound)
-        except (InvalidTag, ValueError):
+        except InvalidTag, ValueError:
             raise SealBroken from None
 
     def entry(self, name: bytes, generation: int) -> int:

@@ -162,7 +162,7 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
 
             try:
                 link = sealer.link(link, sequence, content)
-            except (TypeError, ValueError, OverflowError):
+            except TypeError, ValueError, OverflowError:
                 link = FIRST_LINK
             if link != stored:
                 raise wrong_record_error(home, expected, "is not what was written, or one was put in its place")

@@ -66,7 +66,7 @@ def read(path: Path, passphrase: str | None) -> bytes:
             key = _unseal(path, content, passphrase)
         else:
             key = from_base64(content["key"])
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         raise tampering_error(path.parent, f"{path.name} is not a master key") from None
 
     if len(key) != KEY_BYTES:

@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import override
 
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.model.users import Actor, Role
@@ -21,7 +22,6 @@ from bridge.store.disk.private_files import is_alone, open_shared
 from bridge.store.disk.sqlite import DATABASE, is_read_only
 from bridge.system.files import is_removed, make_private_folder, remove_open_file
 from bridge.system.locks import share_lock, unlock
-from bridge.typing_override import override
 
 LOGINS = "logins"  # the folder of the lock files
 

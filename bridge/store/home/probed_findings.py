@@ -32,7 +32,7 @@ def read_probed(home: Path) -> dict[str, bool]:
     """
     try:
         lines = (home / _FILE).read_text("ascii", "replace").splitlines()
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return {}
 
     parts = (line.partition(" ") for line in lines)

@@ -25,7 +25,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, closing, suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import BinaryIO, NamedTuple
+from typing import BinaryIO, NamedTuple, override
 
 from bridge.engine.findings.clues import CLUE
 from bridge.engine.findings.observations import LOST, Observation, ObservationCounts, Outcome, new_counter
@@ -38,7 +38,6 @@ from bridge.store.home.accepted_findings import is_accepted
 from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, read_at, remove_open_file, write_at
 from bridge.system.locks import try_lock
-from bridge.typing_override import override
 
 FOLDER = "uses"
 

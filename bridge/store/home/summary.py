@@ -103,5 +103,5 @@ def _read_unverified(folder: Path) -> Iterator[Connection]:
     ):
         try:
             yield connection
-        except (ValueError, TypeError, KeyError, AttributeError):
+        except ValueError, TypeError, KeyError, AttributeError:
             raise tampering_error(folder, "a record is not what was written") from None

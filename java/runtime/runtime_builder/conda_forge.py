@@ -10,7 +10,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from runtime_builder.contents import BuildError
 from runtime_builder.locks import Hashes
@@ -24,8 +24,6 @@ CHANNEL = "conda-forge"
 _NO_PREFIX = "/nonexistent"
 """The folder that conda writes into the binaries. OpenSSL loads its configuration and modules from there, so it must
 be one that no ordinary user can create."""
-
-_Result = TypeVar("_Result")
 
 
 def name_of(file: str) -> str:
@@ -69,7 +67,7 @@ def install_newest(folder: Path, specifications: Sequence[str], cache: Path, pla
     _in_a_child(partial(_install_newest, folder, specifications, cache, platform))
 
 
-def _in_a_child(work: Callable[[], Coroutine[None, None, _Result]]) -> _Result:
+def _in_a_child[T](work: Callable[[], Coroutine[None, None, T]]) -> T:
     """rattler's threads can crash Python while it shuts down. A forked process ends without shutting down."""
     if sys.platform == "win32":
         raise BuildError("A runtime is built on Linux or macOS, also the one for Windows.")
@@ -82,7 +80,7 @@ def _in_a_child(work: Callable[[], Coroutine[None, None, _Result]]) -> _Result:
         return child.submit(_run, work).result()
 
 
-def _run(work: Callable[[], Coroutine[None, None, _Result]]) -> _Result:
+def _run[T](work: Callable[[], Coroutine[None, None, T]]) -> T:
     try:
         return asyncio.run(work())
     except Exception as error:  # rattler's errors have no common class

@@ -10,7 +10,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 SBOM = "sbom.cdx.json"
 
-PYTHON_VERSION = "3.13"
+PYTHON_VERSION = "3.14"
+"""The newest that we can lock from conda-forge for all five platforms. It is the oldest that hsmbridge supports."""
+
 OLDEST_GLIBC = (2, 17)
 OLDEST_MACOS = (11, 0)
 OLDEST_WINDOWS = (10, 0)

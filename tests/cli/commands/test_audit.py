@@ -108,7 +108,9 @@ def test_show_prints_all_records_without_a_login(home, hsm):
         for line, pattern in zip(found[: len(LINES)], LINES, strict=True):
             assert re.fullmatch(pattern, line), line
         rest = found[len(LINES) :]
-        assert any(len(rest) == len(details) and all(map(re.fullmatch, details, rest)) for details in DETAILS), rest
+        assert any(
+            len(rest) == len(details) and all(map(re.fullmatch, details, rest, strict=True)) for details in DETAILS
+        ), rest
 
 
 def test_json_has_all_fields(home, hsm):

@@ -57,7 +57,7 @@ class Authority:
         self.name = Name.from_rfc4514_string(f"CN={name}")
         self.key = generate_private_key(SECP256R1())
 
-    def issue(self, subject: "Authority", year: int = 2040) -> Certificate:
+    def issue(self, subject: Authority, year: int = 2040) -> Certificate:
         validity = datetime(2020, 1, 1), datetime(year, 1, 1)
         builder = CertificateBuilder(self.name, subject.name, subject.key.public_key(), 1, *validity)
         return Certificate(builder.sign(self.key, SHA256()).public_bytes(Encoding.DER))

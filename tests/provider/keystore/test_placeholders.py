@@ -1,6 +1,7 @@
 """The keys in a keystore file: other programs can list and copy them, and cannot use them."""
 
 import subprocess
+from shutil import unpack_archive
 from typing import Any
 
 import pytest
@@ -9,7 +10,6 @@ from provider.accounts import STORE_PASSWORD, write
 from provider.certificates import chain_for
 from provider.jca import chars, java, sign
 from provider.keystore.jdk_files import add_key, chains, name, open_pkcs12, protection, root
-from support.archives import unpack
 from support.paths import ROOT
 
 SECURITY_ERROR = "java.security.GeneralSecurityException"
@@ -103,7 +103,7 @@ def test_the_jdk_copies_key_and_chain(account, algorithm):
 
 
 def test_file_of_version_0_8_0_gets_new_placeholders_when_it_is_written(account, tmp_path):
-    unpack(ROOT / "tests/released/project-0.8.0.tar.gz", tmp_path)
+    unpack_archive(ROOT / "tests/released/project-0.8.0.tar.gz", tmp_path)
     password = "keys-password"
     old = (tmp_path / "keys.p12").read_bytes()
     signature = {"RSA": "SHA256withRSA", "EC": "SHA256withECDSA"}[placeholder(old, "signer", password).getAlgorithm()]

@@ -15,7 +15,6 @@ from zlib import crc32
 import pytest
 
 from bridge.jvm import find_jdk
-from support.archives import unpack
 from support.docs.pages import Block, block
 from support.once import make_once
 from support.paths import ROOT
@@ -109,7 +108,7 @@ def tomcat(version: str, folder: Path, environment: Mapping[str, str]) -> Path:
     if not archive.exists():
         get = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:get"
         maven(folder, environment, get, f"-Dartifact=org.apache.tomcat:tomcat:{version}:tar.gz", "-Dtransitive=false")
-    unpack(archive, folder)
+    shutil.unpack_archive(archive, folder)
     return folder / f"apache-tomcat-{version}"
 
 

@@ -63,7 +63,7 @@ class Runner:
         """Run Python code in a new process, since a process has only one JVM."""
         return forking.run(["-c", program], {**self.environment, **changes})
 
-    def with_variables(self, **changes: str) -> "Runner":
+    def with_variables(self, **changes: str) -> Runner:
         return Runner(self.jdk, {**self.environment, **changes})
 
     @contextmanager

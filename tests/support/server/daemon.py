@@ -54,7 +54,7 @@ class Daemon:
         try:
             with self.peer() as peer:
                 return bool(peer.call("info"))
-        except (OSError, Ended):
+        except OSError, Ended:
             return False
 
     def stop(self) -> None:
@@ -186,7 +186,7 @@ def is_alive(pid: int) -> bool:
     try:
         is_zombie = Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] == "Z"
         return not is_zombie or len(os.listdir(f"/proc/{pid}/task")) > 1
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
 
 

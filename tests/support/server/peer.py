@@ -84,7 +84,7 @@ class Peer:
         while len(self._received) < count:
             try:
                 chunk = self.socket.recv(65536)
-            except (ConnectionError, ssl.SSLEOFError):
+            except ConnectionError, ssl.SSLEOFError:
                 chunk = b""
             if not chunk:
                 raise Ended

@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 import click
 
@@ -28,7 +28,6 @@ from bridge.engine.state.session import SessionState
 from bridge.locate.runs import named_run
 from bridge.store import HomePresence
 from bridge.text import absolute_path, json_value
-from bridge.typing_override import override
 
 PORT = 2225
 

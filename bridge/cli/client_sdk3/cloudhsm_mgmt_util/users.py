@@ -65,7 +65,7 @@ def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Ma
         return file["PublicKey"].encode(), by_number
     except WrongEncoding as error:
         raise CommandError(f"{signed}: {error}.") from None
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
 
 

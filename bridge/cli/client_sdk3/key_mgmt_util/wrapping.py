@@ -146,7 +146,7 @@ def _parse_header(path: str, content: bytes) -> tuple[Attributes, bytes]:
         attributes, wrapped = msgpack.unpackb(content[len(_MARK) :])
         if not isinstance(attributes, dict) or not isinstance(wrapped, bytes):
             raise ValueError
-    except (ValueError, TypeError, msgpack.UnpackException):
+    except ValueError, TypeError, msgpack.UnpackException:
         why = f"{path} has no wrapKey header, or a damaged one; for keys of other programs, use -noheader."
         raise HsmError(ReturnCode.WRAPPED_KEY_INVALID, why) from None
     return parse(attributes), wrapped

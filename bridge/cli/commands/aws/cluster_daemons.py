@@ -56,7 +56,7 @@ def _wait_for_all(clusters: Sequence[Path], is_ready: Callable[[Path], bool], se
 def _holds(is_ready: Callable[[Path], bool], cluster: Path) -> bool:
     try:
         return is_ready(cluster)
-    except (HsmError, OSError):
+    except HsmError, OSError:
         return False  # a damaged cluster gets a warning, and must not fail the command
 
 

@@ -126,7 +126,7 @@ def _certificates(given: _Input) -> list[x509.Certificate]:
         for each in found:
             len(each.extensions)
             each.public_key()
-    except (ValueError, UnsupportedAlgorithm, x509.InvalidVersion, x509.DuplicateExtension):
+    except ValueError, UnsupportedAlgorithm, x509.InvalidVersion, x509.DuplicateExtension:
         remedy = f"Name the CA's certificate in {_CERTIFICATE_OPTION}, and its private key in {_KEY_OPTION}."
         raise given.error(f"has no certificate in PEM or DER, or a damaged one. {remedy}") from None
     return found
@@ -170,7 +170,7 @@ def _chain(own: x509.Certificate, found: Sequence[x509.Certificate], given: _Inp
     try:
         for below, above in pairwise([*chain, chain[-1]]):
             below.verify_directly_issued_by(above)
-    except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
+    except ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm:
         raise given.error(f"has a certificate whose signature is wrong, or uses SHA-1 or MD5. {_NEW_CA}") from None
     return chain
 

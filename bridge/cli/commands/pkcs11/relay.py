@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from bridge.client.carrier import Carrier
 from bridge.client.route import Route
@@ -25,7 +25,6 @@ from bridge.server.listeners import Address
 from bridge.server.local_access import LocalListeners, LocalPort, connect_locally, port_file_of
 from bridge.server.timeouts import IDLE_SECONDS
 from bridge.system.process_privacy import forget_secrets
-from bridge.typing_override import override
 
 _CONFIGURE = "hsmbridge configure --pkcs11"
 _NAME_DIGITS = 12
@@ -56,7 +55,7 @@ def relay_for(home: Path, cluster: Entry, file: Path) -> Path:
 def _is_listening(path: Path) -> bool:
     try:
         connect_locally(path, _SECRET_SECONDS).close()
-    except (HsmError, OSError):
+    except HsmError, OSError:
         return False
     return True
 
