@@ -35,7 +35,7 @@
       <!-- The default of Maven 3.8 is too old for JUnit 5. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

@@ -21,7 +21,7 @@ SIGNER_TEST = "src/test/java/SignerTest.java"
 AWS_JAR = "libs/cloudhsm-jce-5.18.0.jar"
 FRAMEWORKS = {
     "JUnit 4": ("junit:junit:4.13.2", "org.junit.Test"),
-    "TestNG": ("org.testng:testng:7.12.0", "org.testng.annotations.Test"),
+    "TestNG": ("org.testng:testng:7.13.0", "org.testng.annotations.Test"),
 }
 TESTNG_IMPORTS = "import io.hsmbridge.testing.TestHsm; import org.testng.annotations.AfterMethod;"
 FINDING = "This would fail in production."
@@ -142,7 +142,7 @@ def test_the_pages_surefire_adds_the_engine_itself(framework, tmp_path_factory):
 
 def test_an_older_surefire_needs_the_engine_and_the_bom(tmp_path_factory):
     project = application_tested_with("TestNG", "pom.xml", tmp_path_factory)
-    project.edit("pom.xml", "3.6.1", "3.5.3")
+    project.edit("pom.xml", "3.7.0", "3.5.3")
     assert "testng-engine, and import org.junit:junit-bom" in run_tests(project, exit_code=1)
 
     add_dependency(project, engine_of("TestNG"))

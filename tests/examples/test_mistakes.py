@@ -42,7 +42,7 @@ def test_the_url_of_the_repository_is_wrong(tmp_path):
 
 def test_the_default_surefire_of_maven_3_8_runs_no_test(tmp_path, tmp_path_factory):
     project = first_project("pom.xml", tmp_path, published(tmp_path_factory))
-    project.edit("pom.xml", "3.6.1", "2.12.4")
+    project.edit("pom.xml", "3.7.0", "2.12.4")
 
     quoted("Tests run: 0").assert_in(output_of(project.maven("test")))
 

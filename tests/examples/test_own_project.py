@@ -90,7 +90,7 @@ def test_a_finding_in_a_test_of_junit_4_fails_the_build_at_its_end(build_file, t
 def test_a_surefire_that_would_skip_the_tests_of_junit_4_fails(tmp_path_factory):
     project = new_project("pom.xml", tmp_path_factory, "org.junit.Test")
     add_dependency(project, JUNIT_4)
-    project.edit("pom.xml", "3.6.1", "3.5.3")
+    project.edit("pom.xml", "3.7.0", "3.5.3")
 
     assert "The JUnit 4 tests of SignerTest do not run" in failed_build(project)
 
@@ -103,7 +103,7 @@ def test_a_surefire_that_runs_them_beside_the_platform_does_not_fail(tmp_path_fa
     project.edit("src/test/java/SignerTest.java", "Signer.sign();", "")
     project.write("src/test/java/NewTest.java", "class NewTest { @org.junit.jupiter.api.Test void passes() {} }")
     providers = "".join(dependency(f"{SUREFIRE}-{name}:3.5.3") for name in ("junit4", "junit-platform"))
-    project.edit("pom.xml", "3.6.1</version>", f"3.5.3</version><dependencies>{providers}</dependencies>")
+    project.edit("pom.xml", "3.7.0</version>", f"3.5.3</version><dependencies>{providers}</dependencies>")
 
     log = output_of(project.maven("test"))
 
@@ -114,17 +114,17 @@ def test_a_surefire_that_runs_them_beside_the_platform_does_not_fail(tmp_path_fa
 @needs("mvn")
 def test_a_surefire_whose_launcher_cannot_fail_the_run_is_refused(tmp_path_factory):
     project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
-    project.edit("pom.xml", "3.6.1", "2.22.2")
+    project.edit("pom.xml", "3.7.0", "2.22.2")
 
     assert "Use version 3 of maven-surefire-plugin." in failed_build(project)
 
 
 @pytest.mark.smoke
 @needs("mvn")
-@pytest.mark.parametrize("surefire", ["3.5.3", "3.6.1"], ids=["new session", "same session"])
+@pytest.mark.parametrize("surefire", ["3.5.3", "3.7.0"], ids=["new session", "same session"])
 def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(surefire, tmp_path_factory):
     project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
-    project.edit("pom.xml", "3.6.1", surefire)
+    project.edit("pom.xml", "3.7.0", surefire)
     once = 'if (System.setProperty("started", "true") == null) Signer.sign();'
     project.edit("src/test/java/SignerTest.java", "Signer.sign();", once)
 
@@ -142,7 +142,7 @@ def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(sure
 )
 def test_a_surefire_that_merges_results_makes_no_flake_of_a_finding(surefire, annotation, tmp_path_factory):
     project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
-    project.edit("pom.xml", "3.6.1", surefire)
+    project.edit("pom.xml", "3.7.0", surefire)
     project.write("src/test/java/SignerTest.java", STARTS_ONCE % annotation)
 
     log = output_of(project.maven("test", "-Dsurefire.rerunFailingTestsCount=1"), exit_code=1)

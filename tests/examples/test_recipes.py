@@ -26,7 +26,7 @@ COORDINATES = '"com.amazonaws:cloudhsm:$cloudhsmVersion"'
 FAILSAFE = """
 <plugin>
   <artifactId>maven-failsafe-plugin</artifactId>
-  <version>3.6.1</version>
+  <version>3.7.0</version>
   <configuration><includes><include>*Test</include></includes></configuration>
   <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
 </plugin>

@@ -135,7 +135,7 @@ def test_spring_boot_3_with_tomcat_native_starts_only_with_the_bean(pristine_hom
 
     with terminal_for(pristine_home, tmp_path, "tls-server") as terminal:
         terminal.types(block("tls-server-key").text)
-        replace_in(terminal.folder / "pom.xml", "4.0.7", "3.2.12")
+        replace_in(terminal.folder / "pom.xml", "4.2.1", "3.2.12")
         replace_in(terminal.folder / "pom.xml", "starter-webmvc", "starter-web")
         package = terminal.folder / "src/main/java/com/example/tls"
         remedy = (ROOT / "examples/remedies/tls/TomcatJsse.java").read_text()

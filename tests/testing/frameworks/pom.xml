@@ -14,7 +14,7 @@
     <dependency>
       <groupId>org.testng</groupId>
       <artifactId>testng</artifactId>
-      <version>7.12.0</version>
+      <version>7.13.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -21,12 +21,12 @@
     <dependency>
       <groupId>org.glassfish.jaxb</groupId>
       <artifactId>jaxb-runtime</artifactId>
-      <version>4.0.5</version>
+      <version>4.0.10</version>
     </dependency>
     <dependency>
       <groupId>org.apache.wss4j</groupId>
       <artifactId>wss4j-ws-security-dom</artifactId>
-      <version>4.0.1</version>
+      <version>4.0.3</version>
       <!-- These serve SAML and caches. -->
       <exclusions>
         <exclusion>
@@ -65,22 +65,22 @@
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-cades</artifactId>
-      <version>6.4</version>
+      <version>6.5</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-cms-object</artifactId>
-      <version>6.4</version>
+      <version>6.5</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-token</artifactId>
-      <version>6.4</version>
+      <version>6.5</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-utils-apache-commons</artifactId>
-      <version>6.4</version>
+      <version>6.5</version>
     </dependency>
   </dependencies>
 </project>

@@ -14,7 +14,7 @@
     <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcprov-jdk18on</artifactId>
-      <version>1.83</version>
+      <version>1.87</version>
     </dependency>
   </dependencies>
 </project>
