@@ -69,11 +69,12 @@ final class Spring {
     }
   }
 
+  /** Boot 4.2 shares no context between a class with a superclass and one without. */
   @SpringBootTest(classes = Beans.class)
   @CloudHsmTest
-  static class AfterLenient {
+  static class AfterLenient extends Base {
     @Test
-    void sharesAContextWithoutFindings(@Autowired Signer signer) {
+    void sharesAContextWithoutFindings() {
       assertSame(Lenient.seen, signer);
     }
   }

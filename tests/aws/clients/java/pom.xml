@@ -43,7 +43,7 @@
     <dependency>
       <groupId>com.google.crypto.tink</groupId>
       <artifactId>tink-awskms</artifactId>
-      <version>2.0.0</version>
+      <version>1.11.0</version> <!-- the last for version 1 of the SDK, which it tests too -->
     </dependency>
   </dependencies>
 </project>
