@@ -10,6 +10,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
 from bridge.store.disk.throwaway import is_throwaway
 from bridge.system.closing import close_on_error
+from bridge.system.path_checks import exists
 
 DATABASE = RULES["file.database"]
 
@@ -50,7 +51,7 @@ def connect(path: Path) -> sqlite3.Connection:
         # With FULL, a commit survives a power loss. It comes first, because the change to WAL is a commit too.
         level = "OFF" if is_throwaway(path) else "FULL"
         for pragma in (f"PRAGMA synchronous = {level}", *_PRAGMAS):
-            connection.execute(pragma)
+            connection.execute(pragma).fetchall()  # the change to WAL may still fail after it has returned its row
     return connection
 
 
@@ -83,9 +84,9 @@ def _reading_mode(path: Path) -> str:
         HsmError: ``TOKEN_WRITE_PROTECTED`` if the last changes are in a log that only a writer can recover.
     """
     log = log_of(path)
-    if not log.exists():
+    if not exists(log):
         return "immutable=1"
-    if log.with_name(f"{path.resolve().name}-shm").exists():
+    if exists(log.with_name(f"{path.resolve().name}-shm")):
         return "mode=ro"
     if not log.stat().st_size:
         return "immutable=1"
@@ -121,7 +122,7 @@ def has_long_log(path: Path) -> bool:
         OSError: if the log cannot be read, or is gone with its database.
     """
     file = log_of(path)
-    if path.exists() and not file.exists():
+    if exists(path) and not exists(file):
         return False  # the disk is full, which the next statement reports
 
     with file.open("rb", buffering=0) as log:
