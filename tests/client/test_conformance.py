@@ -8,7 +8,7 @@ import sys
 from support.cli.command import run as hsmbridge
 from support.client_trees import Tree
 from support.docs.pages import block
-from support.mounting import mount_namespace
+from support.mounting import with_own_opt
 from support.needs import needs
 from support.paths import ROOT
 
@@ -33,12 +33,11 @@ def copy_probe(tree: Tree, monkeypatch) -> None:
 
 
 @needs("mount")
-def test_the_probe_finds_the_installed_client(tree, monkeypatch):
+def test_the_probe_finds_the_installed_client(tree, monkeypatch, tmp_path):
     copy_probe(tree, monkeypatch)
-    mounted = 'mount -t tmpfs tmpfs /opt && mkdir /opt/cloudhsm && mount --bind "$0" /opt/cloudhsm && exec "$@"'
     command = [*block("probe-run").text.split(), "--yes", "--only", "AesKeySizeInBits"]
 
-    output = tree.ok(*mount_namespace(), "sh", "-c", mounted, tree.root, *command)
+    output = tree.ok(*with_own_opt(tmp_path, tree.root), *command)
 
     block("probe-output").assert_shows(output.rpartition("It was measured against hsmbridge")[0])
     assert json.loads((tree.root.parent / "hsmbridge-probe.json").read_text())["emulated"] is True

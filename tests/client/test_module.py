@@ -18,7 +18,7 @@ import pytest
 from bridge.contract.release import PROTOCOL
 from bridge.pkcs11 import build
 from support.client_trees import PIN, Tree, running_cluster
-from support.mounting import mount_namespace
+from support.mounting import with_own_opt
 from support.needs import needs
 from support.ports import free_port
 from support.server.daemon import is_alive, short_home
@@ -225,12 +225,7 @@ def test_a_client_key_keeps_its_mode(new_tree, programs, pristine_home):
 @needs("mount")
 def test_a_copy_uses_the_tree_in_opt_on_a_read_only_file_system(tree, programs, tmp_path):
     copy = Path(shutil.copy(tree.module, tmp_path))
-    empty = 'mount -t tmpfs tmpfs /opt && exec "$@"'
-    errors = tree.run(*mount_namespace(), "sh", "-c", empty, "sh", *arguments(programs, copy)).stderr
+    errors = tree.run(*with_own_opt(tmp_path), *arguments(programs, copy)).stderr
     assert "hsmbridge's client, which is not in /opt/cloudhsm" in errors
 
-    mounted = """
-        mount -t tmpfs tmpfs /opt && mkdir /opt/cloudhsm && mount --bind "$0" /opt/cloudhsm &&
-        mount -o remount,bind,ro /opt/cloudhsm && exec "$@"
-    """
-    assert tree.ok(*mount_namespace(), "sh", "-c", mounted, tree.root, *arguments(programs, copy)) == "5.18\n"
+    assert tree.ok(*with_own_opt(tmp_path, tree.root), *arguments(programs, copy)) == "5.18\n"

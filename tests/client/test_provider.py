@@ -14,7 +14,7 @@ from support.cli.command import ADMIN, answer, run
 from support.client_trees import Tree, running_cluster
 from support.docs.pages import block
 from support.jdk_choice import jdks
-from support.mounting import mount_namespace
+from support.mounting import mount_namespace, with_own_opt
 from support.needs import needs
 from support.short_lived import QUICK_START
 
@@ -157,9 +157,8 @@ def test_a_temporary_folder_that_awss_library_cannot_use_is_a_need(tree, cluster
 
 
 @needs("mount")
-def test_the_ordinary_jar_never_reads_opt(tree, classes):
-    mounted = 'mount -t tmpfs tmpfs /opt && mkdir /opt/cloudhsm && mount --bind "$0" /opt/cloudhsm && exec "$@"'
+def test_the_ordinary_jar_never_reads_opt(tree, classes, tmp_path):
     java = ("java", *QUICK_START, "-cp", f"{classes}:{jar_path()}", "App")
-    ran = tree.run(*mount_namespace(), "sh", "-c", mounted, tree.root, *java, HSMBRIDGE_AUTOSTART="false")
+    ran = tree.run(*with_own_opt(tmp_path, tree.root), *java, HSMBRIDGE_AUTOSTART="false")
     assert ran.returncode == 1
     assert "there is no HSM in /nonexistent" in ran.stderr

@@ -19,7 +19,7 @@ import yaml
 from bridge.jvm import find_jdk
 from support.aws.container import Container
 from support.cli.command import clean_environment
-from support.mounting import mount_namespace
+from support.mounting import OWN_OPT, mount_namespace
 from support.ports import free_port
 from support.short_lived import QUICK_START
 from support.waiting import until
@@ -27,18 +27,6 @@ from support.waiting import until
 Ran = subprocess.CompletedProcess[str]
 
 _VARIABLE = re.compile(r"\$\{(?P<name>\w+)(?::-(?P<default>[^}]*)|:\?[^}]*)?\}")
-
-# Nothing may be created in the real /opt, so the folder $1 covers it. The JDK and Python may be below it.
-_OWN_OPT = """
-for each in /opt/*; do
-  if [ -d "$each" ] && [ "$each" != /opt/cloudhsm ] && [ ! -e "$1/${each##*/}" ]; then
-    mkdir "$1/${each##*/}"
-    mount --rbind "$each" "$1/${each##*/}"
-  fi
-done
-mount --rbind "$1" /opt
-shift
-"""
 
 
 class Volume(NamedTuple):
@@ -150,7 +138,7 @@ def _services(file: Path, variables: Mapping[str, str]) -> dict[str, dict]:
 
 def run_with_volumes(folder: Path, volumes: list[Volume], command: list[str | Path], own: Mapping[str, str]) -> Ran:
     """Run a command in a folder as in a container: with volumes, a JDK, the AWS CLI, and only these variables."""
-    script = _OWN_OPT
+    script = OWN_OPT
     for source, target, is_read_only in volumes:
         assert target.startswith("/opt/")
         if source.is_dir():
