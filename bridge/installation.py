@@ -11,6 +11,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.manual import link
 from bridge.runtime import runtime_folder
 from bridge.system import IS_UNIX
+from bridge.system.path_checks import exists
 from bridge.system.shells import SHELL
 
 
@@ -28,13 +29,13 @@ def command_to_add(extra: str) -> str:
         )
 
     python = sys.executable
-    if Path(sys.prefix, "pipx_metadata.json").exists():
+    if exists(Path(sys.prefix, "pipx_metadata.json")):
         command = ["pipx", "inject", Path(sys.prefix).name]
     elif find_spec("pip"):
         command = [python, "-m", "pip", "install"]
     else:  # uv makes environments without pip
         command = ["uv", "pip", "install", "--python", python]
-    if sys.prefix == sys.base_prefix and Path(get_path("stdlib"), "EXTERNALLY-MANAGED").exists():
+    if sys.prefix == sys.base_prefix and exists(Path(get_path("stdlib"), "EXTERNALLY-MANAGED")):
         # Installing hsmbridge into the system's Python already needed this option.
         command.append("--break-system-packages")
 

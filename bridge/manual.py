@@ -3,6 +3,8 @@
 import os
 from pathlib import Path
 
+from bridge.system.path_checks import is_dir
+
 _PACKAGE = Path(__file__).parent
 _CARRIED = "hsmbridge-manual"  # pyproject.toml puts this folder into the wheel
 
@@ -18,5 +20,5 @@ def link(page: str) -> str:
         unpack = f"docker run --rm --entrypoint tar hsmbridge -cC {_PACKAGE} {_CARRIED} | tar -x"
         return f"{_CARRIED}/{page} (unpack it with `{unpack}`)"
 
-    root = _PACKAGE / _CARRIED if (_PACKAGE / _CARRIED).is_dir() else _PACKAGE.parent
+    root = _PACKAGE / _CARRIED if is_dir(_PACKAGE / _CARRIED) else _PACKAGE.parent
     return f"{root.as_uri()}/{page}"

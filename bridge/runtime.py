@@ -3,6 +3,8 @@
 import sys
 from pathlib import Path
 
+from bridge.system.path_checks import is_file
+
 MARKER = "hsmbridge-runtime.json"
 """The file at the top of a runtime. Two runtimes are the same build if their markers are equal."""
 
@@ -10,7 +12,7 @@ MARKER = "hsmbridge-runtime.json"
 def runtime_folder() -> Path | None:
     """Return the runtime that runs this process; None if it is another Python."""
     prefix = Path(sys.prefix)
-    if (prefix / MARKER).is_file():
+    if is_file(prefix / MARKER):
         return prefix
     return None
 

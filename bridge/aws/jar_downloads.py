@@ -10,13 +10,15 @@ from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
 from starlette.types import ASGIApp
 
+from bridge.system.path_checks import is_dir
+
 MAVEN = Path("/usr/share/hsmbridge/maven")  # the Containerfile puts the repository there
 
 
 def routes() -> list[Route | Mount]:
     """Return the routes of the provider's jar and the Maven repository."""
     repository: ASGIApp
-    if MAVEN.is_dir():
+    if is_dir(MAVEN):
         repository = StaticFiles(directory=MAVEN)
     else:
         repository = PlainTextResponse("Only the container has a Maven repository. `make packages` makes one.\n", 404)

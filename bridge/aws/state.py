@@ -8,6 +8,7 @@ from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import DATABASE, aws_folder, aws_path
 from bridge.engine.findings.strict_mode import Strictness, new_cluster_strictness, stated_strictness
 from bridge.store.disk.layout import has_hsm, home_strictness, set_strictness
+from bridge.system.path_checks import exists
 
 
 def state_strictness(home: Path) -> Strictness:
@@ -16,7 +17,7 @@ def state_strictness(home: Path) -> Strictness:
     It starts as strict as the home's own HSM, or without one as a new cluster.
     """
     folder = aws_path(home)
-    if (folder / DATABASE).exists():
+    if exists(folder / DATABASE):
         return home_strictness(folder)
     if has_hsm(home):
         return stated_strictness() or home_strictness(home)
@@ -30,6 +31,6 @@ def open_state(home: Path) -> Records:
         HsmError: if the home cannot be written.
     """
     folder = aws_folder(home)
-    if not (folder / DATABASE).exists():
+    if not exists(folder / DATABASE):
         set_strictness(folder, state_strictness(home))
     return Records(folder / DATABASE)

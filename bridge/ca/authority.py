@@ -34,6 +34,7 @@ from bridge.pem import blocks, certificates
 from bridge.store.disk.layout import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.disk.private_files import draft_folder, make_folder, replace_file, require_private, sync, write_new
 from bridge.system.files import make_private_folder, replace
+from bridge.system.path_checks import is_dir
 
 CLIENT = "client.crt"
 CLIENT_KEY = "client.key"
@@ -209,7 +210,7 @@ class Authority:
         return InterProcessLock(self.folder)
 
     def _require_exists(self) -> None:
-        if not self.folder.is_dir():
+        if not is_dir(self.folder):
             raise HsmError(
                 ReturnCode.TOKEN_NOT_PRESENT,
                 f"There are no certificates in {self.folder}: make them with `hsmbridge certs create`.",

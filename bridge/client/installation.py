@@ -23,6 +23,7 @@ from bridge.pkcs11 import build
 from bridge.quoting import printable
 from bridge.runtime import MARKER, runtime_folder
 from bridge.store.disk.private_files import draft_of
+from bridge.system.path_checks import exists, is_dir
 
 SDK_VERSION = "5.18.1"
 BOOT_JAR = "lib/cloudhsm-jce.jar"
@@ -91,7 +92,7 @@ class Installation:
             self._write_jar()
             self._copy_libraries()
             self._write_configuration()
-            if self.is_shared or not (self.folder / "run").exists():  # an owner may have closed it
+            if self.is_shared or not exists(self.folder / "run"):  # an owner may have closed it
                 self._make_folder(self.folder / "run", _LOG_FOLDER)
 
     def write_setting(self, path: Path, content: bytes) -> None:
@@ -123,7 +124,7 @@ class Installation:
         if Tree(self.folder).sdk_version() or is_our_script(self.folder / RULES["tree.relay"]):
             # AWS's packages may have been installed over the tree since.
             scripts = (self.folder / name for name in _SCRIPTS)
-            found = [path for path in scripts if path.exists() and not is_our_script(path)]
+            found = [path for path in scripts if exists(path) and not is_our_script(path)]
         else:
             # A CA alone may be a team's own, put there first. A configuration file may lead to production.
             programs = [path for name in _PROGRAM_FOLDERS for path in sorted((self.folder / name).glob("*"))]
@@ -142,7 +143,7 @@ class Installation:
         """Copy the runtime that runs this, unless the tree has it; remove the tree's if this is another Python."""
         source = runtime_folder()
         target = self.folder / _RUNTIME
-        if source and (target / MARKER).exists() and (target / MARKER).read_bytes() == (source / MARKER).read_bytes():
+        if source and exists(target / MARKER) and (target / MARKER).read_bytes() == (source / MARKER).read_bytes():
             return
         if source and self.links_runtime:
             self._link(_RUNTIME, str(source))
@@ -153,7 +154,7 @@ class Installation:
         if source:
             shutil.copytree(source, draft, symlinks=True, copy_function=shutil.copy)
 
-        if target.exists():
+        if exists(target):
             shutil.rmtree(target)
         if source:
             draft.rename(target)
@@ -199,9 +200,9 @@ class Installation:
         for header in build.HEADERS.glob("*.h"):
             self._write(f"include/pkcs11/{header.name}", header.read_bytes())
         for library in (build.TREE_MODULE, build.ENGINE):
-            if library.exists():
+            if exists(library):
                 self._write(f"lib/{library.name}", library.read_bytes(), _EXECUTABLE)
-        if build.ENGINE.exists():
+        if exists(build.ENGINE):
             self._link(f"{ENGINES}/cloudhsm.so", f"../{build.ENGINE.name}")
 
     def _write_configuration(self) -> None:
@@ -246,7 +247,7 @@ class Installation:
                 each.mkdir()
             except OSError:
                 # Asked afterwards, because another installation may create it at any moment.
-                if not each.is_dir():
+                if not is_dir(each):
                     raise
             else:
                 each.chmod(_EXECUTABLE)

@@ -12,6 +12,7 @@ from bridge.locate.config_file import ConfigFile
 from bridge.store.disk.layout import C_FILE, CONFIG_FILE
 from bridge.store.disk.private_files import replace_file
 from bridge.system import IS_UNIX
+from bridge.system.path_checks import exists, is_file
 
 Files = Mapping[str, Path]
 """By the field of :class:`Properties` that chooses a path. Variables and system properties are named after it."""
@@ -61,7 +62,7 @@ def write_options(file: Path, options: Mapping[str, object]) -> None:
 
 def read_options(home: Path, component: str) -> Entry:
     """Return the switches that a home has for a component; by default those of the JCE provider."""
-    has_own = component == "pkcs11" and (home / C_FILE).exists()
+    has_own = component == "pkcs11" and exists(home / C_FILE)
     clusters = ConfigFile(home / (C_FILE if has_own else CONFIG_FILE)).clusters() or [{}]
     return dict(clusters[0].get("options", {}))
 
@@ -75,7 +76,7 @@ def files_in_tree(tree: Tree) -> dict[str, Path]:
 def certificate_files(home: Path) -> dict[str, Path]:
     """Return those of a home; none unless its properties have asked for them."""
     files = {name: home / file for name, file in CERTIFICATE_FILES.items()}
-    return files if all(file.is_file() for file in files.values()) else {}
+    return files if all(is_file(file) for file in files.values()) else {}
 
 
 def library_files(home: Path, library: Path) -> dict[str, Path]:

@@ -16,6 +16,7 @@ from bridge.store.backup import Backup, Progress, with_progress
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CERTIFICATES, IDENTITY
 from bridge.store.home.creation import restore_home
+from bridge.system.path_checks import is_dir
 
 
 def take(cluster: Cluster) -> Backup:
@@ -71,7 +72,7 @@ def _certificates(home: Path) -> dict[str, bytes]:
     with translate_errors(home):
         paths = []
         for folder in (home / CERTIFICATES, home / IDENTITY):
-            if folder.is_dir():
+            if is_dir(folder):
                 paths.append(folder)
                 # Files that begin with a dot are still being written.
                 paths.extend(folder.rglob("[!.]*"))
@@ -79,7 +80,7 @@ def _certificates(home: Path) -> dict[str, bytes]:
         files = {}
         for path in sorted(paths):
             name = path.relative_to(home).as_posix()
-            if path.is_dir():
+            if is_dir(path):
                 files[f"{name}/"] = b""
             else:
                 files[name] = path.read_bytes()

@@ -15,6 +15,7 @@ from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.store.disk.layout import CLUSTERS, MASTER_KEY
 from bridge.system.files import open_file
+from bridge.system.path_checks import exists
 from bridge.text import absolute_path, setting
 
 VARIABLE = "HSMBRIDGE_CLUSTERS"
@@ -69,7 +70,7 @@ def _resolve_identifier(identifier: str, homes: Mapping[str, Path] | None, defau
     if identifier in found:
         return found[identifier]
 
-    if homes is None and not (default / CLUSTERS).exists():
+    if homes is None and not exists(default / CLUSTERS):
         return default
     own = cluster_identifier(default)
     if identifier == own:

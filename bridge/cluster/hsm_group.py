@@ -30,6 +30,7 @@ from bridge.store.home.hsms import hsm_folders
 from bridge.store.home.opening import open_hsm, read_master_key
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import real_time
+from bridge.system.path_checks import exists
 
 _log = logging.getLogger(__name__)
 
@@ -129,7 +130,7 @@ class HsmGroup(Locking):
 
     def _warn_once(self, errors: Mapping[Path, HsmError]) -> None:
         # Another process may have removed one just now.
-        warnings = {error.message for folder, error in errors.items() if (folder / DATABASE).exists()}
+        warnings = {error.message for folder, error in errors.items() if exists(folder / DATABASE)}
         for message in warnings - self._warnings:
             _log.warning("The cluster goes on without one of its HSMs. %s", message)
         self._warnings = warnings

@@ -23,6 +23,7 @@ from bridge.store.disk.layout import (
     outer_home,
 )
 from bridge.store.disk.sqlite import DATABASE
+from bridge.system.path_checks import exists, is_dir, is_file
 from bridge.system.shells import SHELL
 
 WHICH_HSM = " This is the HSM in "
@@ -46,7 +47,7 @@ def login_error(error: HsmError, home: Path, hsms: Sequence[Hsm], is_owner: bool
         return NotActivated(home)
 
     hint = ""
-    if is_owner and SHELL.script(home / LOGIN).is_file():
+    if is_owner and is_file(SHELL.script(home / LOGIN)):
         hint = f"; `{SHELL.read_script(home / LOGIN)}` sets the login that was kept there"
     return restated(error, message=f"{error.message}{WHICH_HSM}{home}{hint}.")
 
@@ -58,7 +59,7 @@ def require_initialized(home: Path) -> None:
         HsmError: ``ACTION_PROHIBITED`` for a cluster of AWS's API before ``initialize-cluster``.
     """
     identity = home / IDENTITY
-    if identity.is_dir() and not any((identity / name).exists() for name in (CUSTOMER_CA, CERTIFICATE)):
+    if is_dir(identity) and not any(exists(identity / name) for name in (CUSTOMER_CA, CERTIFICATE)):
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             "The cluster has not been initialized: "
@@ -128,7 +129,7 @@ def _neighbours(home: Path) -> list[Path]:
     top = outer_home(home)
 
     folders = []
-    if (top / DATABASE).exists():
+    if exists(top / DATABASE):
         folders.append(top)
     folders.extend(clusters_in(top).values())
     return [folder for folder in folders if folder != home]

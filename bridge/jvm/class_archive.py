@@ -24,6 +24,7 @@ from bridge.locate.cache import private_cache
 from bridge.runtime import own_command
 from bridge.system import real_time
 from bridge.system.files import make_private_folder, replace, sync_path
+from bridge.system.path_checks import exists
 from bridge.system.processes import start_detached
 
 ARCHIVE = "classes.jsa"
@@ -51,7 +52,7 @@ class ClassArchive:
     def jvm_options(self) -> list[str]:
         """Return the options that use the archive, or write ``listing`` if it still needs one."""
         archive = self._folder / ARCHIVE
-        if archive.exists():
+        if exists(archive):
             # The JVM goes on without an archive that is damaged or does not fit. It would say so on standard output.
             quiet = ["-Xlog:cds*=off"]
             if release(self._jdk) >= 25:
@@ -67,9 +68,9 @@ class ClassArchive:
     def note_success(self) -> None:
         """Keep this run's list, and have the archive made if there are enough."""
         with suppress(OSError):  # the tool works without an archive
-            if self.listing.exists():
+            if exists(self.listing):
                 shutil.copyfile(self.listing, self.listing.with_suffix(".classes"))
-            if len(_lists_in(self._folder)) >= LISTED_RUNS and not (self._folder / ARCHIVE).exists():
+            if len(_lists_in(self._folder)) >= LISTED_RUNS and not exists(self._folder / ARCHIVE):
                 self._start_dump()
 
     def _start_dump(self) -> None:

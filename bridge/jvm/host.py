@@ -21,6 +21,7 @@ from bridge.jvm.jdk import find_jdk, library, native_encoding, readable_locale, 
 from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, jpype_loader, refuse_lost_jvm
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import default_home
+from bridge.system.path_checks import is_file
 
 _JAR = Path(__file__).with_name("hsmbridge.jar")
 
@@ -47,7 +48,7 @@ def probe_path() -> Path:
 
 
 def _built(jar: Path, title: str) -> Path:
-    if not jar.is_file():
+    if not is_file(jar):
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
             f"{title} is missing at {jar}: in a clone of hsmbridge, run `make`, "

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.quoting import printable
+from bridge.system.path_checks import is_file
 from bridge.text import WrongEncoding, decode_text, file_bytes
 
 
@@ -105,7 +106,7 @@ def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
         else:
             command.program = word
 
-    if command.mode is Mode.CLASS and command.program.endswith(".java") and Path(command.program).is_file():
+    if command.mode is Mode.CLASS and command.program.endswith(".java") and is_file(Path(command.program)):
         command.mode = Mode.SOURCE
     if command.mode is Mode.JAR:
         command.classpath = [command.program]

@@ -21,6 +21,7 @@ from bridge.jvm.shared_file import SharedFile, changed_meanwhile, shared_file
 from bridge.jvm.tool_call import NO_FILE, SIGN, WRITING_COMMANDS, ToolCall
 from bridge.precious_files import refuse_to_replace
 from bridge.store.disk.private_files import is_device
+from bridge.system.path_checks import exists
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 _KEYSTORE = "-keystore"
@@ -131,7 +132,7 @@ class KeytoolOutput:
             HsmError: ``FUNCTION_FAILED`` if the file cannot be written, or is a keystore that another program has
                 changed. It is then unchanged.
         """
-        if self._file is None or not self._draft.exists() or not self._draft.stat().st_mtime:
+        if self._file is None or not exists(self._draft) or not self._draft.stat().st_mtime:
             return False
 
         content = self._draft.read_bytes()

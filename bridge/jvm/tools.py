@@ -27,6 +27,7 @@ from bridge.jvm.tool_run import Defaults, ToolRun
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.system import real_time
+from bridge.system.path_checks import exists
 from bridge.system.processes import become
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
@@ -199,7 +200,7 @@ def _start_with_archive(tool: str, jvm_options: Sequence[str], command: Command)
 
     command.options += archive.jvm_options()
     _start(command)
-    if archive.listing.exists():
+    if exists(archive.listing):
         # Left to the JVM, because a tool that fails ends the process at once.
         jpype.JClass("java.io.File")(str(archive.listing)).deleteOnExit()
     return archive

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.rules import RULES, rule_list
+from bridge.system.path_checks import exists
 from bridge.system.users import home_folder
 from bridge.text import path_setting
 
@@ -77,7 +78,7 @@ class HsmChoice(NamedTuple):
     @property
     def exists(self) -> bool:
         """Whether the folder has an HSM."""
-        return (self.home / RULES["file.database"]).exists()
+        return exists(self.home / RULES["file.database"])
 
     @property
     def daemon_home(self) -> Path:

@@ -12,6 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from bridge.engine.findings.rules.ways import is_whole_program
+from bridge.system.path_checks import is_dir, is_file
 
 Versions = Mapping[str, Mapping[str, str]]
 """For a folder of classes, a jar or a source file: a digest of the :data:`WHOLE`, and one of some of its classes."""
@@ -42,7 +43,7 @@ class Code:
             if place and _FILE_OF_TESTS.fullmatch(Path(path).name):
                 if Path(path).stem not in _names_in(place):
                     continue
-                if Path(path).parent.is_dir() and not self._read(path):
+                if is_dir(Path(path).parent) and not self._read(path):
                     return path
             now = self._read(path)
             if now and any(now.get(name) != digests[name] for name in names & digests.keys()):
@@ -79,11 +80,11 @@ def _names_in(place: str) -> set[str]:
 
 def _checksums(path: Path) -> Iterator[tuple[str, int]]:
     with suppress(OSError, ValueError, zipfile.BadZipFile):
-        if path.is_dir():
+        if is_dir(path):
             for file in path.rglob("*.class"):
                 yield str(file.relative_to(path)), zlib.crc32(file.read_bytes())
         elif path.suffix == ".jar":
             with zipfile.ZipFile(path) as jar:
                 yield from ((each.filename, each.CRC) for each in jar.infolist() if each.filename.endswith(".class"))
-        elif path.is_file():
+        elif is_file(path):
             yield path.name, zlib.crc32(path.read_bytes())

@@ -27,6 +27,7 @@ from bridge.production.judge import SECTIONS
 from bridge.production.report import Report, report_of
 from bridge.quoting import printable_json
 from bridge.store.disk.private_files import replace_file
+from bridge.system.path_checks import exists, is_dir, is_file
 from bridge.text import MAX_FILE_BYTES, file_bytes, json_value
 
 UNFINISHED = "unfinished"
@@ -159,12 +160,12 @@ def update_report_file(file: Path, rate: int | None, change: Callable[[Sequence[
         ValueError: as :func:`read_report_file`.
     """
     path = Path(os.path.realpath(file))
-    if path.exists() and not path.is_file() and not path.is_dir():
+    if exists(path) and not is_file(path) and not is_dir(path):
         raise OSError(errno.EINVAL, "it is a device or a pipe; name a regular file")
 
     path.parent.mkdir(parents=True, exist_ok=True)
     with InterProcessLock(path.parent):
-        has_parts = path.is_file() and path.stat().st_size
+        has_parts = is_file(path) and path.stat().st_size
         parts = change(read_report_file(path).parts if has_parts else [])
         latest = ReportFile(parts, rate).of_run("")
         content = latest.report(Declarations()) | {

@@ -3,6 +3,8 @@
 import os
 from pathlib import Path
 
+from bridge.system.path_checks import exists, is_file
+
 _BEGINNING = b'{"verdict"'
 _HEAD_BYTES = 256
 _LAYOUT = b" \t\r\n\x00\xef\xbb\xbf\xfe\xff"  # with the byte-order marks, and the zeros of UTF-16
@@ -16,8 +18,8 @@ def remove_report(path: Path) -> bool:
     Raises:
         OSError: if it cannot be read, or neither removed nor emptied.
     """
-    if not path.is_file():
-        return not path.exists()
+    if not is_file(path):
+        return not exists(path)
 
     with path.open("rb") as file:
         head = file.read(_HEAD_BYTES)

@@ -12,6 +12,7 @@ from bridge.engine.findings.rules.table import FORBIDDEN, needs_hsm2m, needs_non
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store.disk.private_files import replace_file
 from bridge.store.home.probed_findings import read_probed
+from bridge.system.path_checks import is_file
 
 TWIN = "twin"
 """The name of the file in a home, and of the observation that carries its content to the report."""
@@ -117,4 +118,4 @@ def _as_probed(observations: Mapping[Observation, int], refused: Mapping[str, bo
 
 
 def _text_of(file: Path) -> str:
-    return file.read_text("ascii", "replace") if file.is_file() else ""
+    return file.read_text("ascii", "replace") if is_file(file) else ""

@@ -33,6 +33,7 @@ from bridge.store.disk.sqlite import DATABASE, is_read_only
 from bridge.store.disk.throwaway import is_abandoned
 from bridge.system import real_time, sockets
 from bridge.system.files import remove_open_file
+from bridge.system.path_checks import is_dir
 from bridge.system.resources import allow_open_files, switch_threads_every, use_one_heap
 
 _log = logging.getLogger(__name__)
@@ -244,7 +245,7 @@ def _method_names(service: Service) -> list[str]:
 
 
 def _tls_context(home: Path, identity: str, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
-    if (home / identity).is_dir():
+    if is_dir(home / identity):
         return cluster_context(home / identity, anchors)
     if not needed:
         return None

@@ -22,6 +22,7 @@ from bridge.store.disk.layout import CA, CERTIFICATES, CUSTOMER_CA, IDENTITY, cl
 from bridge.store.disk.private_files import require_private
 from bridge.system import sockets, users
 from bridge.system.closing import close_on_error
+from bridge.system.path_checks import exists
 from bridge.system.temporary_files import secret_copy
 from bridge.text import MAX_FILE_BYTES, base64_bytes, file_bytes, path_setting, setting
 
@@ -109,7 +110,7 @@ def failure_reason(error: OSError) -> str:
 
 def _connect_as_owner(path: Path, timeout: float) -> socket.socket:
     for what in (path.absolute().parent, path):
-        if what.exists() and not users.has_trusted_owner(what):
+        if exists(what) and not users.has_trusted_owner(what):
             raise _other_users_error(str(what), f"the user {users.owner_name(what)}")
 
     with close_on_error(connect_locally(path, timeout)) as connection:

@@ -13,6 +13,7 @@ from bridge.locate.hsm_address import reachable_address
 from bridge.locate.rules import RULES
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import CERTIFICATE, IDENTITY
+from bridge.system.path_checks import exists
 
 PORT = int(RULES["server.default_port"])
 
@@ -66,7 +67,7 @@ class HsmListeners:
         return before != self._listeners
 
     def _wanted(self) -> dict[Address, str]:
-        if self._disabled or not (self._home / IDENTITY / CERTIFICATE).exists():
+        if self._disabled or not exists(self._home / IDENTITY / CERTIFICATE):
             return {}
 
         try:

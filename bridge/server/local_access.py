@@ -21,6 +21,7 @@ from bridge.store.disk.private_files import replace_file
 from bridge.system import sockets, users
 from bridge.system.closing import close_on_error
 from bridge.system.files import open_file, remove_open_file
+from bridge.system.path_checks import exists
 
 _HOST = "127.0.0.1"
 _SUFFIX = Path(RULES["file.port"]).suffix
@@ -146,7 +147,7 @@ def connect_locally(path: Path, timeout: float) -> socket.socket:
         HsmError: as :func:`read_port_file`.
         OSError: if no daemon answers.
     """
-    if path.exists():
+    if exists(path):
         if sockets.can_reach(path):
             return sockets.connect_to_path(path, timeout)
         resolved = path.resolve()

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from bridge.system.files import open_file, replace
 from bridge.system.locks import lock_for_process, unlock_for_process
+from bridge.system.path_checks import exists
 
 
 def open_for_appending(path: Path) -> int:
@@ -76,7 +77,7 @@ class SharedFile(logging.Handler):
 
     def _reopen_if_replaced(self) -> None:
         """Reopen the path if the file was rotated or removed; if the whole folder moved, keep the open file."""
-        if not self._is_current() and self._path.parent.exists():
+        if not self._is_current() and exists(self._path.parent):
             new = open_for_appending(self._path)
             os.close(self._descriptor)
             self._descriptor = new
@@ -94,7 +95,7 @@ class SharedFile(logging.Handler):
             if self._is_current():
                 backups = [Path(f"{self._path}.{number}") for number in range(1, self.backups + 1)]
                 for older, newer in pairwise(reversed([self._path, *backups])):
-                    if newer.exists():
+                    if exists(newer):
                         replace(newer, older)
         finally:
             unlock_for_process(self._descriptor)

@@ -11,6 +11,7 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.speed.measurement import Result
+from bridge.system.path_checks import exists, is_dir
 
 _INCHES_PER_BAR = 0.28
 
@@ -26,7 +27,7 @@ def check_can_plot(path: Path) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A plot is an .svg or a .png file, not {path.name}.")
 
     folder = path.absolute().parent
-    if not folder.is_dir() or not _is_writable(path):
+    if not is_dir(folder) or not _is_writable(path):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be written: choose another folder for the plot.")
 
     if importlib.util.find_spec("matplotlib") is None:
@@ -35,7 +36,7 @@ def check_can_plot(path: Path) -> None:
 
 
 def _is_writable(path: Path) -> bool:
-    if path.exists():
+    if exists(path):
         return os.access(path, os.W_OK)
     return os.access(path.absolute().parent, os.W_OK)
 

@@ -21,6 +21,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from bridge.system import real_time
+from bridge.system.path_checks import is_dir
 
 if sys.platform == "win32":
     from bridge.system import windows
@@ -61,11 +62,11 @@ def make_private_folder(path: Path, *, exist_ok: bool = False) -> None:
     """
     if sys.platform != "win32":
         path.mkdir(mode=0o700, exist_ok=exist_ok)
-    elif not (exist_ok and path.is_dir()):
+    elif not (exist_ok and is_dir(path)):
         try:
             windows.make_private_folder(path)
         except FileExistsError:
-            if not (exist_ok and path.is_dir()):
+            if not (exist_ok and is_dir(path)):
                 raise
 
 
@@ -92,7 +93,7 @@ else:
 def read_up_to(path: Path, size: int, pipe_seconds: float) -> bytes:
     """Return the first bytes of a file, device or pipe; wait ``pipe_seconds`` for a pipe's first writer."""
     if sys.platform == "win32":
-        if path.is_dir():  # Windows would say that access is denied
+        if is_dir(path):  # Windows would say that access is denied
             raise OSError(errno.EISDIR, os.strerror(errno.EISDIR), str(path))
         with path.open("rb") as file:
             return file.read(size)
@@ -123,7 +124,7 @@ def sync_path(path: Path) -> None:
     """Flush a file, or a folder's entries, to the disk. Windows cannot flush a folder; :func:`replace` waits there."""
     flags = os.O_RDONLY
     if sys.platform == "win32":
-        if path.is_dir():
+        if is_dir(path):
             return
         flags = os.O_RDWR
 
@@ -142,7 +143,7 @@ def replace(source: Path, target: Path) -> None:
             mount point or, on Windows, as a working folder.
     """
     if sys.platform == "win32":
-        if source.is_dir() and target.is_dir():
+        if is_dir(source) and is_dir(target):
             _remove_empty_folder(target)
         _wait_until_closed(lambda: windows.move(source, target))
     else:

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from bridge.system.files import open_file, remove_folder, remove_open_file
+from bridge.system.path_checks import is_dir
 
 _DESCRIPTORS = Path("/dev/fd")
 
@@ -30,7 +31,7 @@ def secret_copy(content: bytes) -> Iterator[str]:
 
     Where descriptors have paths, the file has no name, so that a killed process leaves nothing on the disk.
     """
-    if _DESCRIPTORS.is_absolute() and _DESCRIPTORS.is_dir():  # on Windows, such a path lacks its drive
+    if _DESCRIPTORS.is_absolute() and is_dir(_DESCRIPTORS):  # on Windows, such a path lacks its drive
         with tempfile.TemporaryFile() as copy:
             copy.write(content)
             copy.seek(0)

@@ -21,6 +21,8 @@ import win32event
 import win32file
 import win32security
 
+from bridge.system.path_checks import is_dir
+
 assert sys.platform == "win32"  # noqa: S101 - mypy skips the rest on other systems
 
 # The numbers of winerror.h and winbase.h.
@@ -99,7 +101,7 @@ def make_private_folder(path: Path) -> None:
 def move(source: Path, target: Path) -> None:
     """Rename a file or folder, and wait until that is on the disk."""
     flags = win32file.MOVEFILE_WRITE_THROUGH
-    if not source.is_dir():
+    if not is_dir(source):
         flags |= win32file.MOVEFILE_REPLACE_EXISTING
 
     with _os_errors(target):
@@ -216,7 +218,7 @@ def others_with_access(path: Path) -> list[str]:
 
 def restrict(path: Path) -> None:
     """Replace the rights to a file or folder by private ones, and inherit no others."""
-    entries = _private_rights(inherited=path.is_dir()).SECURITY_DESCRIPTOR.GetSecurityDescriptorDacl()
+    entries = _private_rights(inherited=is_dir(path)).SECURITY_DESCRIPTOR.GetSecurityDescriptorDacl()
     _set_entries(path, entries, win32security.PROTECTED_DACL_SECURITY_INFORMATION)
 
 

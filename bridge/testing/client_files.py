@@ -13,6 +13,7 @@ from bridge.client.machine_files import LEFT_OUT, LIBRARY, Files, certificate_fi
 from bridge.installation import require_unix
 from bridge.properties.settings import Properties
 from bridge.system import IS_UNIX
+from bridge.system.path_checks import exists
 from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.twin.chosen_paths import ChosenPaths
 
@@ -27,7 +28,7 @@ def has_library() -> bool:
     """Return whether this installation has the PKCS#11 library."""
     from bridge.pkcs11.build import TREE_MODULE
 
-    return IS_UNIX and TREE_MODULE.exists()
+    return IS_UNIX and exists(TREE_MODULE)
 
 
 def library_note(properties: Properties) -> str:

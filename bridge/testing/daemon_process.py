@@ -29,6 +29,7 @@ from bridge.store.disk.layout import CUSTOMER_CA
 from bridge.store.disk.private_files import make_folder, write_new
 from bridge.store.disk.throwaway import is_abandoned
 from bridge.system.closing import close_on_error
+from bridge.system.path_checks import exists
 from bridge.system.process_privacy import forget_secrets, hide_variables
 from bridge.system.sockets import wakeup_pair
 from bridge.system.working_directory import working_directory
@@ -153,7 +154,7 @@ class _Server:
             elif ready:
                 with suppress(HsmError, OSError):  # the client sees its connection end
                     self._start_daemon()
-            elif is_abandoned(self._folder) or not self._folder.exists():
+            elif is_abandoned(self._folder) or not exists(self._folder):
                 return  # a fork of the tests' process has kept the input open
 
     def _answer(self, request: Any) -> dict[str, object]:
@@ -195,7 +196,7 @@ class _Server:
             return
 
         with close_on_error(self._listener):
-            if self._home.exists():  # a test may have closed its HSM
+            if exists(self._home):  # a test may have closed its HSM
                 _copy_files(self._folder / CERTIFICATES, self._home / CERTIFICATES)
             self._daemon = serve_in_threads(self._home, self._listener)
 
@@ -204,7 +205,7 @@ def _copy_files(source: Path, target: Path) -> None:
     """Unlike ``shutil``, keep the key private on Windows too."""
     make_folder(target)
     for file in source.iterdir():
-        if not (target / file.name).exists():
+        if not exists(target / file.name):
             write_new(target / file.name, file.read_bytes())
 
 

@@ -26,6 +26,7 @@ from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.installation import require_unix
 from bridge.server.home_lock import LOCK
 from bridge.store.disk.private_files import make_folder, replace_file
+from bridge.system.path_checks import exists, is_file
 from bridge.testing.client_files import has_library, with_plain_path
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.patches import unpatched_call
@@ -114,7 +115,7 @@ class Machine(Locking):
     @unpatched_call
     def take_from_spare(self) -> Counter[Observation]:
         """Return what the spare HSM has observed since the last call."""
-        if self.spare is None or not (self.spare.home / LOCK).exists():  # no daemon has served it yet
+        if self.spare is None or not exists(self.spare.home / LOCK):  # no daemon has served it yet
             return Counter()
         return observations_in(self.spare.home, take=True)
 
@@ -162,7 +163,7 @@ class Machine(Locking):
         # A library reads its switches only once.
         switches = [read_options(hsm.home, name) for name in COMPONENTS]
         folder = self._for_programs / hashlib.sha256(ascii(switches).encode()).hexdigest()[:8]
-        if not library_in(folder).exists():
+        if not exists(library_in(folder)):
             return install_library(folder, hsm.home, lambda: self._daemon_process().endpoint)
 
         # An earlier test may have changed the configuration.
@@ -227,5 +228,5 @@ class Machine(Locking):
 
 def _copy_if_different(original: Path, copy: Path) -> None:
     content = original.read_bytes()
-    if not copy.is_file() or copy.read_bytes() != content:
+    if not is_file(copy) or copy.read_bytes() != content:
         replace_file(copy, content)

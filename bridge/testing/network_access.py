@@ -25,6 +25,7 @@ from bridge.server.threaded_daemon import ThreadedDaemon
 from bridge.store.disk.layout import CERTIFICATE, CUSTOMER_CA, KEY
 from bridge.store.disk.private_files import make_folder, write_new
 from bridge.system import real_time
+from bridge.system.path_checks import exists
 
 HOST = "127.0.0.1"
 CERTIFICATES = RULES["file.test_identity"]  # with `identity`, it would count as a cluster of AWS's API
@@ -83,7 +84,7 @@ def require_certificates(parent: Path) -> None:
         OSError: if it cannot be written.
     """
     folder = parent / CERTIFICATES
-    if (folder / CUSTOMER_CA).exists():
+    if exists(folder / CUSTOMER_CA):
         return
 
     # X.509 is slow to load, and most tests never ask for the address.

@@ -17,6 +17,7 @@ from bridge.locate.cache import user_cache
 from bridge.pkcs11.build import TREE_MODULE
 from bridge.runtime import runtime_folder
 from bridge.store.disk.private_files import make_folder
+from bridge.system.path_checks import exists
 from bridge.testing.network_access import Endpoint
 from bridge.testing.temporary_folder import TemporaryFolder
 
@@ -81,7 +82,7 @@ def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoi
         HsmError: ``FUNCTION_FAILED`` if this installation has no library; and as ``open_endpoint``.
         OSError: if the folder cannot be written.
     """
-    if not TREE_MODULE.exists():
+    if not exists(TREE_MODULE):
         raise HsmError(ReturnCode.FUNCTION_FAILED, NO_LIBRARY)
 
     endpoint = open_endpoint()

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from bridge.system.path_checks import exists
 from bridge.system.working_directory import in_folder, working_directory
 from bridge.testing.fixture_options import HELP, POLICY
 
@@ -158,7 +159,7 @@ def shape_of(config: pytest.Config, item: pytest.Item | None) -> Any:
 def _found(config: pytest.Config, name: str | os.PathLike[str]) -> Path:
     """Return a path from the test's working directory if it exists there, or else from where pytest was started."""
     path = Path(os.path.expanduser(name))
-    return path.absolute() if path.exists() else config.invocation_params.dir / path
+    return path.absolute() if exists(path) else config.invocation_params.dir / path
 
 
 def _has_own_file(item: pytest.Item | None) -> bool:

@@ -19,6 +19,7 @@ from bridge.server.home_lock import LOCK
 from bridge.store.disk.throwaway import MARK, PREFIX, is_abandoned, mark_as_throwaway
 from bridge.system.files import make_private_folder, remove_folder
 from bridge.system.locks import unlock
+from bridge.system.path_checks import exists, is_dir
 from bridge.system.users import is_own
 
 _REMEDY = "Make room, or name another folder in TMPDIR, or for Java in -Djava.io.tmpdir."
@@ -118,11 +119,11 @@ def _remove_abandoned(parent: Path) -> None:
     for folder in folders:
         with suppress(OSError):  # another process removes it too, or on Windows has a file open
             # Another user could replace a folder or a link after these checks.
-            if not folder.is_symlink() and is_own(folder) and (folder / MARK).exists() and is_abandoned(folder):
+            if not folder.is_symlink() and is_own(folder) and exists(folder / MARK) and is_abandoned(folder):
                 for part in (*_subfolders(folder), folder):
                     shutil.rmtree(part)
 
 
 def _subfolders(folder: Path) -> list[Path]:
     """Return the folders to remove before a folder's mark, so that another process can finish the work."""
-    return [entry for entry in folder.iterdir() if entry.is_dir() and not entry.is_symlink()]
+    return [entry for entry in folder.iterdir() if is_dir(entry) and not entry.is_symlink()]

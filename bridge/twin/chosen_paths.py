@@ -19,6 +19,7 @@ from bridge.store.disk.private_files import write_new
 from bridge.system import real_time
 from bridge.system.files import is_held_open, is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock
+from bridge.system.path_checks import is_dir
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 _HANDOVER_SECONDS = 3  # the process of the last JVM ends a moment after it
@@ -66,7 +67,7 @@ class ChosenPaths:
     def _reserve(self, name: str, chosen: NamedPath) -> None:
         if any(self._chosen[other].path == chosen.path for other in self._marks):
             raise chosen.line.error("Another line has the same path. Each file needs its own.", SETTINGS[name].example)
-        if chosen.path.is_dir():
+        if is_dir(chosen.path):
             raise chosen.line.error(f"{chosen.path} is a folder. Add the name of a file.", SETTINGS[name].example)
 
         mark = chosen.path.with_name(f".{chosen.path.name}.hsmbridge")

@@ -26,6 +26,7 @@ from bridge.engine.model.profiles import Mode
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import HARDWARE, HSM, MAKER
 from bridge.store.disk.private_files import make_folder, replace_file
+from bridge.system.path_checks import exists
 
 # File names of the roots, as AWS and the manufacturer publish them.
 AWS_ROOT = "AWS_CloudHSM_Root-G1.crt"
@@ -117,7 +118,7 @@ class CustomerCa(NamedTuple):
 
 
 def _load_or_create_root(path: Path) -> _Authority:
-    if not path.exists():
+    if not exists(path):
         root = _Authority.new(f"emulation of {path.stem}")
         certificate = root.issue(root.name, root.key.public_key(), ca=True)
         with translate_errors(path.parent):

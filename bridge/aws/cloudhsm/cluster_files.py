@@ -45,6 +45,7 @@ from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.summary import Device
 from bridge.system.files import remove_folder
 from bridge.system.files import replace as rename
+from bridge.system.path_checks import exists
 
 
 class Homes:
@@ -67,7 +68,7 @@ class Homes:
     def folder(self, cluster: str) -> Path:
         """Return the home of a cluster, which need not exist."""
         folder = self.home / CLUSTERS / cluster
-        if not folder.exists() and cluster == cluster_identifier(self.home):
+        if not exists(folder) and cluster == cluster_identifier(self.home):
             return self.home
         return folder
 
@@ -93,7 +94,7 @@ class Homes:
     def devices(self, cluster: str) -> Sequence[Device]:
         """Return the HSMs of a cluster; none if it has no home."""
         folder = self.folder(cluster)
-        if (folder / DATABASE).exists():
+        if exists(folder / DATABASE):
             return devices(folder)
         return ()
 
@@ -164,7 +165,7 @@ class Homes:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
 
         with translate_errors(folder):
-            if folder.exists():
+            if exists(folder):
                 for close in self.before_drop:
                     close(folder)
 
@@ -241,7 +242,7 @@ class Homes:
 
     def has_backup(self, name: str) -> bool:
         """Return whether a backup's file exists."""
-        return (self._backups / name).exists()
+        return exists(self._backups / name)
 
     def copy_backup(self, name: str, copy: str) -> None:
         """Copy a backup."""
@@ -268,10 +269,10 @@ class Homes:
     def secret(self, folder: Path) -> bytes:
         """Return a folder's 32-byte secret, stored like a master key. The first call creates it."""
         with translate_errors(folder):
-            if not (folder / MASTER_KEY).exists():
+            if not exists(folder / MASTER_KEY):
                 make_folder(folder)
                 with InterProcessLock(folder):
-                    if not (folder / MASTER_KEY).exists():
+                    if not exists(folder / MASTER_KEY):
                         self._create_secret(folder)
             return read_master_key(folder, self.passphrase)
 

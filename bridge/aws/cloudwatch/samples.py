@@ -25,6 +25,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import write_new
 from bridge.store.home.summary import Device, count_contents
+from bridge.system.path_checks import exists
 
 FILE = "metrics.db"
 REQUESTS = "Requests"  # to a cluster; AWS has no such metric
@@ -76,7 +77,7 @@ class Samples:
             self._open()
 
     def _open(self) -> None:
-        if not self._file.exists():
+        if not exists(self._file):
             write_new(self._file, b"")
         self._database = connect(self._file, "PRAGMA journal_mode = WAL", "PRAGMA synchronous = OFF", _TABLE, _INDEX)
 
@@ -169,7 +170,7 @@ def take_samples(
 
 def _has_counters(home: Path) -> bool:
     """Return whether a home's daemon has counters. A starting daemon takes its lock shortly before that."""
-    return is_served(home) and (home / COUNTERS).exists()
+    return is_served(home) and exists(home / COUNTERS)
 
 
 def _new_requests(home: Path, request_totals: dict[Path, int]) -> int:

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, TypedDict
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
 from bridge.system.closing import close_on_error
+from bridge.system.path_checks import exists
 
 Record = dict[str, Any]
 """A request or response, or a part of one. AWS's model lists its fields."""
@@ -112,7 +113,7 @@ class Records:
         self._version = 0
 
         with translate_errors(self._folder):
-            if file.exists():
+            if exists(file):
                 require_private(file)
             else:
                 write_new(file, b"")

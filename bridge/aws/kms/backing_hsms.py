@@ -23,6 +23,7 @@ from bridge.store import Passphrase, create_home
 from bridge.store.disk.layout import SERVICE
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.sealer import Sealer
+from bridge.system.path_checks import exists
 
 KMSUSER = "kmsuser"  # KMS's crypto user in a customer's cluster
 _SERVICE = "kms"
@@ -161,7 +162,7 @@ class BackingHsms:
         home = self._folder / region
         admin_password = self._derive_password(f"a {region}")
         user_password = self._derive_password(f"c {region}")
-        if not (home / DATABASE).exists():
+        if not exists(home / DATABASE):
             create_home(
                 home,
                 admin_password=admin_password,
@@ -188,7 +189,7 @@ class BackingHsms:
         name = store["CustomKeyStoreId"]
         found = self.opened.get(name)
         if found is not None:
-            if self._clusters.folder(store["CloudHsmClusterId"]).exists():
+            if exists(self._clusters.folder(store["CloudHsmClusterId"])):
                 return found
             # The last HSM was deleted, but the open session would keep working.
             self.log_out(name, found)
@@ -215,7 +216,7 @@ class BackingHsms:
         """
         cluster = store["CloudHsmClusterId"]
         home = self._clusters.folder(cluster)
-        if not home.exists():
+        if not exists(home):
             raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{cluster} has no HSM: create one.")
 
         password = self.unseal(store["CustomKeyStoreId"], store[member])

@@ -31,6 +31,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 from bridge.store.disk.sqlite import DATABASE
 from bridge.system.files import make_private_folder
+from bridge.system.path_checks import exists
 from bridge.system.process_privacy import forget_secrets
 
 ADDRESS = Address("127.0.0.1", 2226)  # Next to CloudHSM's ports. It is fixed, because KMS stores it.
@@ -187,7 +188,7 @@ class _Server:
 def _default_files(home: Path) -> Files:
     """Return the files of ``hsmbridge certs create``, creating them if needed."""
     folder = home / CERTIFICATES
-    if not folder.exists():
+    if not exists(folder):
         Authority(folder).create((), datetime.now(UTC))
     return Files(folder / SERVER, folder / SERVER_KEY, folder / CA)
 

@@ -14,6 +14,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import DEFAULT_PORT, Entry
 from bridge.quoting import printable
 from bridge.store.disk.private_files import replace_file, sync, write_new
+from bridge.system.path_checks import exists
 
 _ORDER = ("client_cert_path", "client_key_path", "hsm_ca_file", "cluster_id", "servers")
 """The first keys of a cluster's entry, in AWS's order."""
@@ -114,7 +115,7 @@ def _addresses(servers: list[Entry]) -> set[tuple[str, int]]:
 def _mode_for_all(path: Path) -> int:
     """Return the mode with which all users can read a file, and write it if they can write its folder."""
     mode = _NEW_FILE
-    if path.exists():
+    if exists(path):
         mode = stat.S_IMODE(path.stat().st_mode) | _ALL_READ
     if path.parent.stat().st_mode & stat.S_IWOTH:
         mode |= _ALL_WRITE

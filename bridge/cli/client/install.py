@@ -21,6 +21,7 @@ from bridge.locate.rules import RULES
 from bridge.pkcs11 import build
 from bridge.quoting import for_shell, printable
 from bridge.runtime import runtime_folder
+from bridge.system.path_checks import exists
 from bridge.text import absolute_path, setting
 
 _VERSION_VARIABLE = "HSMBRIDGE_SDK_VERSION"
@@ -106,7 +107,7 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
 
 
 def _warn_of_limits() -> None:
-    if not build.TREE_MODULE.exists():
+    if not exists(build.TREE_MODULE):
         click.echo(
             "hsmbridge: The PKCS#11 library and the OpenSSL engine are missing, because no C compiler was found during "
             "installation. Install one, run `hsmbridge pkcs11 --build`, and then this again.",

@@ -10,6 +10,7 @@ from bridge.cli.terminal.files import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.model.users import FIRST_ADMIN, UserInfo
 from bridge.store.disk.layout import CA, CERTIFICATE, CERTIFICATES, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER
+from bridge.system.path_checks import exists, is_dir
 
 _INFO = (
     ("Model", "model"),
@@ -48,7 +49,7 @@ def certificate(home: Path, kind: int) -> bytes:
         raise CommandError(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
 
     identity = home / IDENTITY
-    if identity.is_dir():
+    if is_dir(identity):
         file = identity / _CERTIFICATES[kind]
         remedy = "`aws cloudhsmv2 initialize-cluster` installs the customer's"
     elif kind in _HOME_CERTIFICATES:
@@ -57,7 +58,7 @@ def certificate(home: Path, kind: int) -> bytes:
     else:
         raise CommandError("An emulated HSM has no manufacturer certificate: use type 4 or 8.")
 
-    if not file.exists():
+    if not exists(file):
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The cluster has no certificate of type {kind} yet: {remedy}.")
     return read(file)
 

@@ -24,6 +24,7 @@ from bridge.engine.state.membership import Membership
 from bridge.store import default_home
 from bridge.store.disk.layout import CLUSTERS, SERVICE
 from bridge.store.home.summary import Device, count_contents
+from bridge.system.path_checks import exists
 from bridge.twin.summary import log_summary
 
 if TYPE_CHECKING:
@@ -60,7 +61,7 @@ def _aws_hooks(cluster: Cluster) -> AbstractContextManager[CliHooks | None]:
     """Return the hooks that update AWS's records, if the cluster was created through AWS's API."""
     home = cluster.home
     file = home.parent.parent / SERVICE / "state.db"
-    if home.parent.name != CLUSTERS or not file.exists():
+    if home.parent.name != CLUSTERS or not exists(file):
         return nullcontext()
 
     try:

@@ -26,6 +26,7 @@ from bridge.manual import link
 from bridge.quoting import for_shell, printable
 from bridge.store.disk.layout import LOGIN
 from bridge.system.files import make_private_folder
+from bridge.system.path_checks import exists
 from bridge.system.shells import SHELL
 from bridge.system.temporary_files import scratch_folder
 
@@ -235,6 +236,6 @@ class Walkthrough:
     def _command_line(self, name: str, *arguments: str) -> list[str]:
         if name == "hsmbridge":
             return [sys.executable, "-m", "bridge.cli", *arguments]
-        if (tool := program(self._jdk, name)).exists():
+        if exists(tool := program(self._jdk, name)):
             return [str(tool), *arguments]
         return [name, *arguments]

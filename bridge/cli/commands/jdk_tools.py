@@ -24,6 +24,7 @@ from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.loading import loading_modules
 from bridge.cli.terminal.options import file_option
 from bridge.quoting import printable
+from bridge.system.path_checks import is_dir
 from bridge.system.streams import is_terminal
 
 if TYPE_CHECKING:
@@ -215,7 +216,7 @@ def jar(out: Path | None, probe: bool) -> None:
     if out is None:
         click.echo(file)
     elif out != Path("-"):
-        if out.is_dir():
+        if is_dir(out):
             out /= file.name
         write(out, file.read_bytes())
     elif is_terminal(sys.stdout):

@@ -22,6 +22,7 @@ from bridge.importing.passwords import Passwords
 from bridge.importing.reading import read
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN
+from bridge.system.path_checks import exists
 from bridge.system.streams import is_terminal
 from bridge.text import MAX_FILE_BYTES, strip_bom_and_newline
 
@@ -77,7 +78,7 @@ def stage_certificates(
 
 
 def _content(path: Path) -> bytes | None:
-    if not path.exists():
+    if not exists(path):
         return None
     return files.read(path, MAX_FILE_BYTES)
 

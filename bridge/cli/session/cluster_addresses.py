@@ -16,6 +16,7 @@ from bridge.installation import command_to_add
 from bridge.locate.hsm_address import LOOPBACK, is_missing
 from bridge.server.listeners import Address
 from bridge.store.disk.layout import CLUSTERS, CUSTOMER_CA, IDENTITY, SERVICE, default_home
+from bridge.system.path_checks import exists
 
 if TYPE_CHECKING:  # importing this package would load the whole service
     from bridge.aws.cloudhsm.model import ClusterRecord, HsmRecord
@@ -137,7 +138,7 @@ def customer_ca(cluster: str) -> Path | None:
         return None
 
     file = home / IDENTITY / CUSTOMER_CA
-    return file if file.exists() else None
+    return file if exists(file) else None
 
 
 def has_only_a_socket(cluster: str) -> bool:

@@ -21,6 +21,7 @@ from bridge.quoting import printable
 from bridge.store.disk.layout import LOGIN
 from bridge.store.disk.private_files import replace_file, write_new
 from bridge.system.locks import PathLock
+from bridge.system.path_checks import exists, is_file
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
 from bridge.text import (
     WrongEncoding,
@@ -66,7 +67,7 @@ def _load(file: Path) -> _Saved:
     Raises:
         OSError: if it cannot be read, or is not text.
     """
-    if not file.exists():
+    if not exists(file):
         return _Saved("")
 
     content = file_bytes(file)
@@ -118,7 +119,7 @@ def _script(shell: Shell, variables: Mapping[str, str], defaults: Mapping[str, s
 def _update_powershell(file: Path) -> None:
     """Copy a saved login for PowerShell, on Windows and in a home that was made there."""
     copy = POWERSHELL.script(file)
-    if SHELL is POWERSHELL or copy.exists():
+    if SHELL is POWERSHELL or exists(copy):
         lines = _load(file).lines
         replace_file(copy, _script(POWERSHELL, variables_in(lines, defaults=False), variables_in(lines, defaults=True)))
 
@@ -220,7 +221,7 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
     if home is None:
         return
     file = home / LOGIN
-    if not file.is_file():
+    if not is_file(file):
         return
 
     variable = PASSWORD_VARIABLES.get(role, PASSWORD)

@@ -32,6 +32,7 @@ from bridge.store.disk.layout import C_FILE, KEYSTORE_PASSWORD, LOGIN, set_stric
 from bridge.store.home.creation import staged_home
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import IS_UNIX
+from bridge.system.path_checks import exists
 from bridge.system.streams import has_typed_input, is_terminal
 from bridge.text import setting
 from bridge.twin.chosen_paths import ChosenPaths
@@ -195,7 +196,7 @@ def _make_activated(
                 write_login(staged / LOGIN, variables | variables_of(files), _login_defaults(variables, plan))
 
             # A home may have the module's configuration before it has an HSM. The options then replace that file.
-            replaces_options = LIBRARY in files and plan.properties.pkcs11 is None and (home / C_FILE).exists()
+            replaces_options = LIBRARY in files and plan.properties.pkcs11 is None and exists(home / C_FILE)
             if replaces_options:
                 (staged / C_FILE).unlink()
 
@@ -253,7 +254,7 @@ def _machine_files(home: Path, plan: Plan, passphrase: str | None) -> Files:
             hsm.configure(**switches._asdict())
 
     files = certificate_files(home)
-    if IS_UNIX and MODULE.exists():
+    if IS_UNIX and exists(MODULE):
         with translate_errors(home):
             write_options(home / C_FILE, properties.library_options)
             files |= library_files(home, MODULE)

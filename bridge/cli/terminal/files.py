@@ -15,6 +15,7 @@ import click
 from bridge.engine import HsmError, ReturnCode
 from bridge.precious_files import kind_of, refuse_to_replace
 from bridge.store.disk.private_files import is_device, replace_file
+from bridge.system.path_checks import exists
 from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, file_bytes, hex_bytes
 
 _ADDED_BY_UNICODE = b"\0" + codecs.BOM_UTF8 + codecs.BOM_UTF16
@@ -45,7 +46,7 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
     try:
         if is_device(path):
             path.write_bytes(data)
-        elif path.exists() and not os.access(path, os.W_OK):
+        elif exists(path) and not os.access(path, os.W_OK):
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
         else:
             replace_file(Path(os.path.realpath(path)), data, private=private)

@@ -15,6 +15,7 @@ from pathlib import Path
 from bridge.store.disk.private_files import is_alone, open_shared
 from bridge.system import real_time
 from bridge.system.files import is_removed, read_at, write_at
+from bridge.system.path_checks import exists
 
 _BYTES = 8
 REMOVAL_CHECK_SECONDS = 0.02
@@ -68,7 +69,7 @@ class ChangeCounter:
 
 def in_use(path: Path) -> bool:
     """Return whether any process has the counter open; the caller holds the write lock."""
-    if not path.exists():
+    if not exists(path):
         return False
     with closing(ChangeCounter(path)) as counter:
         return not counter.is_first()

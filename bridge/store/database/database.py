@@ -13,6 +13,7 @@ from weakref import WeakSet
 
 from bridge.store.disk import sqlite
 from bridge.system.forks import on_fork
+from bridge.system.path_checks import exists
 
 _MAX_IDLE = 5
 _FORK_WAIT_SECONDS = 30.0
@@ -120,7 +121,7 @@ class Database:
 
     def _acquire(self) -> sqlite3.Connection:
         log = sqlite.log_number(self._path)
-        if self._log not in (log, None) and self._path.exists():
+        if self._log not in (log, None) and exists(self._path):
             # The log was removed while in use, by hand or because locks failed. Further writes to it would be lost:
             # https://sqlite.org/howtocorrupt.html, section 2.3
             self.disconnect()

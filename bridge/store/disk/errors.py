@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.system.path_checks import exists
 
 _FULL = {"SQLITE_FULL", "SQLITE_IOERR_SHMSIZE", "SQLITE_IOERR_WRITE"}
 _CORRUPT = {"SQLITE_CORRUPT", "SQLITE_NOTADB"}
@@ -44,7 +45,7 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
         return _disk_full_error(home)
     if family in _CORRUPT:
         return tampering_error(home, "its database is damaged")
-    if name == "SQLITE_CANTOPEN" and not home.exists():
+    if name == "SQLITE_CANTOPEN" and not exists(home):
         return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} was removed.")
     if family in _READ_ONLY:
         return _write_protected_error(home, name)

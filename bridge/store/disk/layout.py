@@ -16,6 +16,7 @@ from bridge.quoting import for_shell
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.mounts import require_local
 from bridge.store.disk.sqlite import DATABASE
+from bridge.system.path_checks import exists, is_dir, is_file
 from bridge.system.shells import SHELL
 from bridge.system.users import is_own, owner_name, user_name
 from bridge.text import path_setting, setting
@@ -123,7 +124,7 @@ def folders_with_strictness(home: Path) -> list[Path]:
     """Return the folders in a default home that have a strict mode: those of its clusters, and of AWS's API."""
     with translate_errors(home):
         folders = [folder for folder in (home, *sorted(home.glob(f"{CLUSTERS}/[!.]*"))) if has_hsm(folder)]
-        if (home / SERVICE / SERVICE_DATABASE).exists():
+        if exists(home / SERVICE / SERVICE_DATABASE):
             folders.append(home / SERVICE)
         return folders
 
@@ -147,7 +148,7 @@ def require_no_home(home: Path) -> None:
     """
     with translate_errors(home):
         require_local(home)
-        if home.exists() and not (home.is_dir() and is_free(home)):
+        if exists(home) and not (is_dir(home) and is_free(home)):
             raise not_empty_error(home)
 
 
@@ -163,7 +164,7 @@ def is_free(folder: Path) -> bool:
 def unfinished_parts(folder: Path) -> list[str]:
     """Return the names that an unfinished copy of a home adds to a folder. No HSM has ever been opened from them."""
     # Once the master key has left the subfolder, the home was complete, even if that key is missing now.
-    if not (folder / UNFINISHED / MASTER_KEY).exists() or os.path.lexists(folder / MASTER_KEY):
+    if not exists(folder / UNFINISHED / MASTER_KEY) or os.path.lexists(folder / MASTER_KEY):
         return []
 
     try:
@@ -175,7 +176,7 @@ def unfinished_parts(folder: Path) -> list[str]:
 
 def has_hsm(folder: Path) -> bool:
     """Return whether a folder is the home of an HSM."""
-    return (folder / DATABASE).is_file() and (folder / MASTER_KEY).is_file()
+    return is_file(folder / DATABASE) and is_file(folder / MASTER_KEY)
 
 
 def home_around(file: Path) -> Path | None:
@@ -200,9 +201,9 @@ def own_parts(home: Path) -> list[Path]:
 def not_empty_error(home: Path) -> HsmError:
     """Return the error for a folder that is not empty."""
     hint = "it may hold an HSM already"
-    if SHELL.script(home / LOGIN).is_file():
+    if is_file(SHELL.script(home / LOGIN)):
         hint = f"it holds an HSM already. To go on with that, type `{SHELL.read_script(home / LOGIN)}`"
-    elif (home / DATABASE).exists():
+    elif exists(home / DATABASE):
         hint = "it holds an HSM already. To go on with that, use the passwords that you gave it"
 
     return HsmError(
@@ -225,7 +226,7 @@ def require_home(home: Path) -> None:
         if has_hsm(home):
             _require_owner(home)
             return
-        if home.is_dir():
+        if is_dir(home):
             os.listdir(home)  # an unreadable folder gets its own message
         clusters = sorted(clusters_in(home))
 

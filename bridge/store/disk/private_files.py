@@ -17,6 +17,7 @@ from bridge.quoting import printable
 from bridge.store.disk.layout import home_around, own_parts
 from bridge.store.disk.throwaway import is_throwaway
 from bridge.system import files, locks, real_time, users
+from bridge.system.path_checks import exists, is_dir
 
 _log = logging.getLogger(__name__)
 
@@ -50,7 +51,7 @@ def write_new(path: Path, content: bytes, *, private: bool = True) -> None:
 def make_folder(path: Path) -> None:
     """Create a folder and its missing parents, all private; ``mkdir`` applies a mode to the last one only."""
     for folder in (*reversed(path.parents), path):
-        if not folder.exists():
+        if not exists(folder):
             files.make_private_folder(folder, exist_ok=True)
 
 
@@ -158,14 +159,14 @@ def staged_replacement(
     try:
         try:
             write_new(draft, content, private=private)
-            if path.exists():
+            if exists(path):
                 users.copy_owner(path, draft)
                 if not private:
                     users.copy_rights(path, draft)
         except OSError as error:
             if error.errno not in _ONLY_IN_PLACE or not os.access(path, os.W_OK):
                 raise
-            if draft.exists():  # a read-only mount refuses to remove even a file that is missing
+            if exists(draft):  # a read-only mount refuses to remove even a file that is missing
                 draft.unlink()
         yield lambda: _publish(draft, path, content, private=private)
     finally:
@@ -174,7 +175,7 @@ def staged_replacement(
 
 
 def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
-    if draft.exists():
+    if exists(draft):
         try:
             files.replace(draft, path)
             sync(path.absolute().parent)
@@ -274,6 +275,6 @@ def _restrict(path: Path) -> int:
             users.restrict(path)
             if not users.access_of_others(path):  # some file systems ignore the change
                 changed += 1
-        if path.is_dir():
+        if is_dir(path):
             changed += sum(map(_restrict, path.iterdir()))
     return changed

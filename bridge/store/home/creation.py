@@ -43,6 +43,7 @@ from bridge.store.home.opening import open_hsm, open_storage
 from bridge.store.home.presence import HomePresence
 from bridge.system.files import make_private_folder, remove_folder, replace
 from bridge.system.locks import PathLock
+from bridge.system.path_checks import is_dir
 from bridge.system.users import restrict
 
 FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
@@ -217,7 +218,7 @@ def _copy_parts(draft: Path, home: Path, names: Sequence[str]) -> None:
     for name in names:
         # Commands read the configuration also in a folder without an HSM, so it must never be there in part.
         copy = home / UNFINISHED / name
-        if (draft / name).is_dir():
+        if is_dir(draft / name):
             shutil.copytree(draft / name, copy)
         else:
             write_new(copy, (draft / name).read_bytes())
@@ -228,7 +229,7 @@ def _copy_parts(draft: Path, home: Path, names: Sequence[str]) -> None:
 def _remove_unfinished(home: Path) -> None:
     """Remove the parts of an unfinished copy, and last of all their list."""
     for name in (*unfinished_parts(home), UNFINISHED):
-        if (home / name).is_dir():
+        if is_dir(home / name):
             shutil.rmtree(home / name)
         else:
             (home / name).unlink(missing_ok=True)

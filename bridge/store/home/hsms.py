@@ -15,6 +15,7 @@ from bridge.store.disk.private_files import draft_folder, sync
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.home.creation import write_copy
 from bridge.system.files import OWNER_ONLY, make_private_folder, replace
+from bridge.system.path_checks import exists
 
 HSMS = "hsms"
 _KEEP = "in-checkpoint"  # an empty file in the folder of an HSM
@@ -51,7 +52,7 @@ def remove_files(folder: Path) -> None:
 
     On Windows, so does the folder of one that any process has open. Its database is empty, and says that it is removed.
     """
-    if folder.parent.name == HSMS and not (folder / _KEEP).exists():
+    if folder.parent.name == HSMS and not exists(folder / _KEEP):
         with suppress(OSError):
             (folder / DATABASE).unlink(missing_ok=True)
             shutil.rmtree(folder, ignore_errors=True)

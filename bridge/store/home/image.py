@@ -32,6 +32,7 @@ from bridge.store.formats.sealer import Sealer
 from bridge.store.home.hsms import HSMS, hsm_folders
 from bridge.store.home.opening import open_storage, read_master_key
 from bridge.store.home.snapshots import Snapshot
+from bridge.system.path_checks import is_file
 
 Renaming = Callable[[Membership, bytes], Membership]
 """Returns a membership with a new identifier, given the HSM's new serial number."""
@@ -60,7 +61,7 @@ class HomeImage:
         with translate_errors(home):
             self._master_key = read_master_key(home, lambda: None)
             self._hsms = [self._read_hsm(folder) for folder in hsm_folders(home)]
-            files = (file for file in home.iterdir() if file.is_file() and file.name not in (DATABASE, TOKEN_SERIAL))
+            files = (file for file in home.iterdir() if is_file(file) and file.name not in (DATABASE, TOKEN_SERIAL))
             self._files = {file.name: file.read_bytes() for file in files}
         self.size = sum(len(hsm.database) for hsm in self._hsms)
 

@@ -35,6 +35,7 @@ from bridge.store.home import master_key
 from bridge.store.home.presence import HomePresence
 from bridge.system import real_time
 from bridge.system.closing import close_on_error
+from bridge.system.path_checks import exists
 
 
 def open_home(
@@ -147,6 +148,6 @@ def open_read_only(home: Path, key: bytes) -> ReadOnlyStorage:
 def _home_id(connection: Connection, folder: Path) -> bytes:
     home_id = read_hsm(connection, folder).home_id
     file = folder / MASTER_KEY
-    if file.exists() and home_id.hex() != master_key.home_of(file):
+    if exists(file) and home_id.hex() != master_key.home_of(file):
         raise tampering_error(folder, f"{MASTER_KEY} belongs to another home than {DATABASE}")
     return home_id

@@ -38,6 +38,7 @@ from bridge.store.home.accepted_findings import is_accepted
 from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, read_at, remove_open_file, write_at
 from bridge.system.locks import try_lock
+from bridge.system.path_checks import exists, is_dir
 
 FOLDER = "uses"
 
@@ -412,8 +413,8 @@ def can_record(home: Path) -> bool:
     Raises:
         OSError: if the home cannot be reached.
     """
-    folder = home / FOLDER if (home / FOLDER).exists() else home
-    return not home.is_dir() or (folder.is_dir() and os.access(folder, os.W_OK) and has_spare_room(folder, _SIZE))
+    folder = home / FOLDER if exists(home / FOLDER) else home
+    return not is_dir(home) or (is_dir(folder) and os.access(folder, os.W_OK) and has_spare_room(folder, _SIZE))
 
 
 def clear_uses(home: Path) -> None:

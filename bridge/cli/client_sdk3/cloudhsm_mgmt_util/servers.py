@@ -27,6 +27,7 @@ from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session import SessionState
 from bridge.locate.runs import named_run
 from bridge.store import HomePresence
+from bridge.system.path_checks import exists
 from bridge.text import absolute_path, json_value
 
 PORT = 2225
@@ -67,9 +68,9 @@ def read_config(path: Path | None) -> Sequence[Entry]:
         HsmError: ``ARGUMENTS_BAD`` if the file is missing or malformed.
     """
     home = hsm_home()
-    if path is None or (path == DEFAULT_CONFIG and not path.exists()):
+    if path is None or (path == DEFAULT_CONFIG and not exists(path)):
         return [Entry("", home)]
-    if not path.exists():
+    if not exists(path):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"There is no file {path}: leave it out to connect to all HSMs.",

@@ -15,6 +15,7 @@ from bridge.server.control import running_record, stop_if_on_demand
 from bridge.server.home_lock import LOG, is_served
 from bridge.server.hsm_listeners import hsm_addresses
 from bridge.store.disk.layout import SERVICE, initialized_homes
+from bridge.system.path_checks import exists
 
 _START_SECONDS = 10.0  # the server starts the daemons one after the other
 _LISTEN_SECONDS = 2.0  # a daemon looks for new HSMs every second
@@ -43,7 +44,7 @@ def _wait_for_all(clusters: Sequence[Path], is_ready: Callable[[Path], bool], se
     """Return the clusters that are left when none has become ready for so many seconds."""
     end = time.monotonic() + seconds
     while True:
-        left = [cluster for cluster in clusters if cluster.exists() and not _holds(is_ready, cluster)]
+        left = [cluster for cluster in clusters if exists(cluster) and not _holds(is_ready, cluster)]
         if len(left) < len(clusters):
             end = time.monotonic() + seconds
         if not left or time.monotonic() >= end:

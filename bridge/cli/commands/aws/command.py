@@ -47,6 +47,7 @@ from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.disk.layout import SERVICE, home_strictness
 from bridge.store.disk.private_files import tentative_folders
+from bridge.system.path_checks import exists
 from bridge.system.shells import SHELL
 from bridge.system.streams import is_terminal
 from bridge.text import absolute_path, strip_bom_and_newline
@@ -233,11 +234,11 @@ def _stop(home: Path) -> None:
 
     # Only a killed server leaves its record behind.
     record = folder / home_lock.RECORD
-    if was_running or record.exists():
+    if was_running or exists(record):
         stop_daemons(home)
 
     # Later daemons belong to the programs that start them.
-    if record.exists() and not home_lock.is_served(folder):
+    if exists(record) and not home_lock.is_served(folder):
         record.unlink(missing_ok=True)
 
 

@@ -35,6 +35,7 @@ from bridge.properties.settings import Properties
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import LOGIN, SERVICE
+from bridge.system.path_checks import exists
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.keys import PlannedKey
@@ -85,7 +86,7 @@ def make_ready(
         specified.add("ca_cert")
 
     homes = Homes(home)
-    if not ((aws_folder(home) / DATABASE).exists() or homes.all()):
+    if not (exists(aws_folder(home) / DATABASE) or homes.all()):
         _first_users(plan)  # refuse an invalid login before the database is created
 
     with closing(open_state(home)) as records:

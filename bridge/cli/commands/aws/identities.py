@@ -28,6 +28,7 @@ from bridge.server.home_lock import is_served
 from bridge.store import default_home
 from bridge.store.disk.layout import home_strictness
 from bridge.store.home.stored_counts import StoredCounts
+from bridge.system.path_checks import exists
 from bridge.text import json_value, setting
 
 if TYPE_CHECKING:
@@ -50,7 +51,7 @@ def existing_database() -> Iterator[Records | None]:
     """Open the server's database for a command that must create nothing; yield None if there is none."""
     folder = aws_path(default_home())
     _warn_of_endpoint(folder)
-    if not (folder / DATABASE).exists():
+    if not exists(folder / DATABASE):
         yield None
         return
 

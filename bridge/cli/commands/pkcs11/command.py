@@ -19,6 +19,7 @@ from bridge.quoting import printable
 from bridge.runtime import own_command
 from bridge.store import default_home
 from bridge.store.disk.private_files import make_folder
+from bridge.system.path_checks import exists
 from bridge.text import setting
 
 _CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
@@ -69,7 +70,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
             build.build()
         except (build.BuildError, OSError) as error:
             raise HsmError(ReturnCode.FUNCTION_FAILED, str(error)) from None
-    if not build.MODULE.exists():
+    if not exists(build.MODULE):
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
             "The PKCS#11 module was not compiled, because no C compiler was found during installation: "
