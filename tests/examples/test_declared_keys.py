@@ -53,7 +53,7 @@ def test_a_module_signs_through_sunpkcs11_in_parallel_forks(tmp_path_factory):
     assert log.count(PASSES) == 2
 
 
-@pytest.mark.parametrize("forks", ["-DreuseForks=false", "-DforkCount=0"])
+@pytest.mark.parametrize("forks", ["-DreuseForks=false", "-DforkCount=0 -DargLine="])  # only a fork may have that
 def test_maven_itself_takes_a_chosen_path_only_if_it_runs_the_tests(tmp_path_factory, forks):
     project = project_of("sunpkcs11", tmp_path_factory)
     project.append(FILE, "sunpkcs11-config = target/pkcs11.cfg")
@@ -62,7 +62,7 @@ def test_maven_itself_takes_a_chosen_path_only_if_it_runs_the_tests(tmp_path_fac
         f"{TESTS}/OtherTest.java", "package com.example.invoices; class OtherTest extends InvoiceSignerTest {}"
     )
 
-    output_of(project.maven("test", forks))
+    output_of(project.maven("test", *forks.split()))
 
     assert project.outcomes() == ["passed"] * 2
 
