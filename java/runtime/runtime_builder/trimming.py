@@ -53,6 +53,8 @@ _UNUSED_EXTENSIONS = (
     "_interp*",
     "_lzma*",
     "_tkinter*",
+    "_zstd*",
+    "instrumented",  # conda-forge's build for Windows leaves copies for its profiler
     "readline*",
     "winsound*",
     "xx*",
