@@ -1,9 +1,10 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
-import org.apache.hc.core5.http.io.entity.EntityUtils;
 import org.apache.hc.core5.ssl.SSLContexts;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,8 @@ class ApacheClientTest {
     try (var peer = new Peer(handshake.protocol());
         var client = HttpClients.custom().setConnectionManager(connections).build()) {
       return client.execute(
-          new HttpGet(peer.uri()), response -> EntityUtils.toString(response.getEntity()));
+          new HttpGet(peer.uri()),
+          response -> new String(response.getEntity().getContent().readAllBytes(), UTF_8));
     }
   }
 }
