@@ -1,7 +1,7 @@
 """Ask what is at a path, and fail if that cannot be known.
 
-Since Python 3.14, ``Path.exists``, ``is_file`` and ``is_dir`` answer False for any error. With them, a home that this
-user may not enter counts as one without an HSM, users or findings.
+Since Python 3.14, ``Path.exists``, ``is_file``, ``is_dir`` and ``glob`` find nothing after any error. With them, a home
+that this user may not enter counts as one without an HSM, users or findings.
 """
 
 import errno
@@ -29,6 +29,14 @@ def is_file(path: Path) -> bool:
 def is_dir(path: Path) -> bool:
     """Return whether there is a folder; it raises as :func:`exists` does."""
     return stat.S_ISDIR(_mode(path) or 0)
+
+
+def entries_of(folder: Path) -> list[Path]:
+    """Return what a folder holds, or nothing if there is no such folder; it raises as :func:`exists` does."""
+    try:
+        return list(folder.iterdir())
+    except FileNotFoundError, NotADirectoryError:
+        return []
 
 
 def _mode(path: Path) -> int | None:

@@ -293,4 +293,4 @@ def _installed_program() -> Path | None:
         return None
 
     programs = (Path(os.path.normpath(file.locate())) for file in files if file.name in ("hsmbridge", "hsmbridge.exe"))
-    return next(filter(Path.is_file, programs), None)
+    return next(filter(is_file, programs), None)

@@ -11,6 +11,7 @@ from pathlib import Path
 from bridge.store.disk.layout import CLUSTERS, SERVICE
 from bridge.store.home.stored_counts import add_uses, clear_uses, uses_by_suffix
 from bridge.system.files import remove_folder
+from bridge.system.path_checks import entries_of, is_dir
 
 KEPT_APART = 16
 """The number of clusters whose counts ``report --cluster-id`` still finds."""
@@ -36,15 +37,19 @@ def retire_uses(cluster_home: Path) -> None:
 
 def retired_clusters(home: Path) -> dict[str, Path]:
     """Return the folders of the counts that are kept apart, by the identifier of their cluster."""
-    return {folder.name: folder for folder in (home / _RETIRED).glob("*/") if folder.name != _EARLIER}
+    return {folder.name: folder for folder in _folders(home) if folder.name != _EARLIER}
 
 
 def retired_folders(home: Path) -> list[Path]:
     """Return the folders with retired counts: those of a home's clusters, or for a cluster's home its own."""
-    folders = list((home / _RETIRED).glob("*/"))
+    folders = _folders(home)
     if home.parent.name == CLUSTERS:
         folders.append(home.parents[1] / _RETIRED / home.name)
     return folders
+
+
+def _folders(home: Path) -> list[Path]:
+    return list(filter(is_dir, entries_of(home / _RETIRED)))
 
 
 def _move_uses(source: Path, target: Path) -> None:

@@ -38,7 +38,7 @@ from bridge.store.home.accepted_findings import is_accepted
 from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, read_at, remove_open_file, write_at
 from bridge.system.locks import try_lock
-from bridge.system.path_checks import exists, is_dir
+from bridge.system.path_checks import entries_of, exists, is_dir
 
 FOLDER = "uses"
 
@@ -423,7 +423,7 @@ def clear_uses(home: Path) -> None:
 
 
 def _all_files(folder: Path) -> Iterator[Path]:
-    return (path for path in folder.glob("*") if path.name.removeprefix(_CLUES.prefix)[:1].isdecimal())
+    return (path for path in entries_of(folder) if path.name.removeprefix(_CLUES.prefix)[:1].isdecimal())
 
 
 def _files(home: Path, run: str) -> list[Path]:

@@ -138,6 +138,16 @@ def test_a_home_of_the_variable_for_clusters_is_named(home, clone_home, tmp_path
         assert f"The home {clone_home} cannot be used: Permission denied" in reason_of(outcome)
 
 
+@pytest.mark.parametrize("closed", ["aws/retired", "aws/retired/cluster-abcdefghijk"])
+def test_a_report_does_not_pass_without_the_findings_that_it_cannot_read(home, tmp_path, closed):
+    (home / "aws/retired/cluster-abcdefghijk/uses").mkdir(parents=True)
+
+    with with_modes({home / closed: 0}):
+        (outcome,) = outcomes(home, tmp_path / "work", [["report", "--check"]]).values()
+
+    assert "Permission denied" in reason_of(outcome)
+
+
 def test_an_error_outside_the_homes_stays_a_bug(home, tmp_path, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_HOME", str(home))
     with pytest.raises(FileNotFoundError), refusing_unusable_home():
