@@ -14,7 +14,8 @@ look() {
   "$python" "$finder" --find-javac >/dev/null 2>&1 || need "a JDK 17 or newer" default-jdk-headless
   "$python" -c 'import ensurepip' 2>/dev/null || need "Python's venv" "$name-venv"
   [ -n "$tests" ] || return 0
-  echo '#include <stdio.h>' | ${CC:-cc} -std=c2x -E - >/dev/null 2>&1 || need "a compiler for C23" "gcc libc6-dev"
+  printf '#include <stdio.h>\nthread_local bool b;\n' | ${CC:-cc} -std=c2x -fsyntax-only -x c - >/dev/null 2>&1 ||
+    need "a compiler for C23" "gcc libc6-dev"
   [ -e "$headers/Python.h" ] || need "Python's headers" "$name-dev"
   command -v openssl >/dev/null || need "the command openssl" openssl
 }

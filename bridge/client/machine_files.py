@@ -26,8 +26,8 @@ _SUNPKCS11_FILE = "sunpkcs11.cfg"
 
 if IS_UNIX:
     NO_LIBRARY = (
-        "This hsmbridge has no PKCS#11 library, because it was installed without a C compiler. "
-        "Install gcc or clang, and then hsmbridge again."
+        "This hsmbridge has no PKCS#11 library, because it was installed without a compiler for C23. "
+        "Install a current gcc or clang, and then hsmbridge again."
     )
 else:
     NO_LIBRARY = "hsmbridge has no PKCS#11 library on Windows. Run what needs it on Linux or macOS, and skip it here."

@@ -13,10 +13,10 @@ from support.paths import TESTS
 
 pytestmark = pytest.mark.programs
 
-CALLS_CMAKE = """
-    @needs("cmake")
-    def test_cmake():
-        assert subprocess.check_output("cmake") == b"installed\\n"
+CALLS_CURL = """
+    @needs("curl")
+    def test_curl():
+        assert subprocess.check_output("curl") == b"installed\\n"
     """
 
 
@@ -28,8 +28,8 @@ def programs(tmp_path: Path) -> Path:
     return folder
 
 
-def install_cmake(programs: Path) -> None:
-    script = programs / "cmake"
+def install_curl(programs: Path) -> None:
+    script = programs / "curl"
     script.write_text("#!/bin/sh\necho installed\n")
     script.chmod(0o700)
 
@@ -59,23 +59,23 @@ def test_a_missing_program_is_the_reason_of_the_skip_and_named_last(programs, op
     def project():
         subprocess.run("mvn", check=True)
 
-    @needs("mvn", "cmake")
+    @needs("mvn", "curl")
     def test_maven(project):
         pass
     """
-    ran = run_pytest(programs, CALLS_CMAKE, with_a_fixture, options=options)
+    ran = run_pytest(programs, CALLS_CURL, with_a_fixture, options=options)
 
     assert ran.returncode == 0, ran.stdout
-    assert ": needs cmake, mvn\n" in ran.stdout
+    assert ": needs curl, mvn\n" in ran.stdout
     *_, counts, last = ran.stdout.splitlines()
     assert " 2 skipped " in counts
-    assert last == "To run the skipped tests, install cmake, mvn (Debian 13: apt-get install cmake maven)."
+    assert last == "To run the skipped tests, install curl, mvn (Debian 13: apt-get install curl maven)."
     assert ran.stdout.count(last) == 1
 
 
 def test_with_the_program_the_test_runs_and_nothing_is_advised(programs):
-    install_cmake(programs)
-    ran = run_pytest(programs, CALLS_CMAKE, options=("--no-skips",))
+    install_curl(programs)
+    ran = run_pytest(programs, CALLS_CURL, options=("--no-skips",))
 
     assert ran.returncode == 0, ran.stdout
     assert " 1 passed " in ran.stdout.splitlines()[-1]
@@ -96,28 +96,28 @@ def test_no_skips_fails_every_kind_of_skip(programs):
     def test_late():
         pytest.skip("no answer")
     """
-    ran = run_pytest(programs, CALLS_CMAKE, skips_itself, options=("--no-skips",))
+    ran = run_pytest(programs, CALLS_CURL, skips_itself, options=("--no-skips",))
 
     assert ran.returncode == 1
-    assert "With --no-skips, every test must run. Skipped: needs cmake\n" in ran.stdout
+    assert "With --no-skips, every test must run. Skipped: needs curl\n" in ran.stdout
     assert "With --no-skips, every test must run. Skipped: no answer\n" in ran.stdout
 
 
 def test_an_installed_program_fails_in_a_test_that_does_not_name_it(programs):
-    install_cmake(programs)
+    install_curl(programs)
     unmarked = """
     def test_{name}():
-        subprocess.run("cmake", shell=True, check=True)
+        subprocess.run("curl", shell=True, check=True)
     """
-    ran = run_pytest(programs, unmarked.format(name="before"), CALLS_CMAKE, unmarked.format(name="after"))
+    ran = run_pytest(programs, unmarked.format(name="before"), CALLS_CURL, unmarked.format(name="after"))
 
     assert " 2 failed, 1 passed " in ran.stdout
-    assert 'This test runs cmake and does not say so: mark it with @needs("cmake").' in ran.stdout
+    assert 'This test runs curl and does not say so: mark it with @needs("curl").' in ran.stdout
 
 
 def test_an_unknown_name_is_refused():
-    with pytest.raises(LookupError, match=r"'cmak': add it to PROGRAMS or RIGHTS in tests/support/needs\.py"):
-        needs("cmake", "cmak")
+    with pytest.raises(LookupError, match=r"'crul': add it to PROGRAMS or RIGHTS in tests/support/needs\.py"):
+        needs("curl", "crul")
 
 
 @pytest.mark.parametrize(

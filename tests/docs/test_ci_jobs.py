@@ -134,14 +134,16 @@ def test_the_job_for_github_fails_for_what_fips_mode_forbids(runner, tmp_path):
 @pytest.fixture
 def debian(tmp_path: Path) -> Iterator[Debian]:
     try:
-        yield install(tmp_path)
+        system = install(tmp_path)
+        subprocess.run([ROOT / ".ci/python", tmp_path], check=True)  # as the job's image has it
+        yield system
     finally:
         shutil.rmtree(tmp_path)
 
 
 @pytest.mark.soak
 @pytest.mark.timeout(2400)
-@needs("root", "mount", "debootstrap")
+@needs("root", "mount", "debootstrap", "micromamba")
 def test_the_whole_job_for_gitlab_passes_in_a_new_debian(debian):
     """It builds the last commit of this checkout. Git takes a folder in the place of the server."""
     project = new_project(debian.root / "builds")

@@ -68,6 +68,17 @@ def _has_go() -> bool:
     return subprocess.run([go, "list", "-m"], cwd=example, capture_output=True, check=False).returncode == 0
 
 
+def _has_cmake() -> bool:
+    """Return whether CMake is there, in a release that the example accepts. Debian's is too old."""
+    cmake = shutil.which("cmake", path=SEARCH_PATH)
+    if cmake is None:
+        return False
+    demand = (ROOT / "examples/pkcs11/c/CMakeLists.txt").read_text().splitlines()[0]
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "check.cmake").write_text(demand)
+        return subprocess.run([cmake, "-P", "check.cmake"], cwd=folder, capture_output=True).returncode == 0
+
+
 def _has_compose() -> bool:
     """Return whether Compose 2 or newer is there. Debian 12 has version 1, which lacks ``--wait``."""
     compose = shutil.which("docker-compose", path=SEARCH_PATH)
@@ -146,7 +157,7 @@ PROGRAMS = {
     "apache2": Program("apache2-bin"),
     "certutil": Program("libnss3-tools"),
     "chromium": Program("chromium", lambda: find_chromium() is not None),
-    "cmake": Program("cmake"),
+    "cmake": Program(None, _has_cmake),
     "curl": Program("curl"),
     "dash": Program("dash"),
     "debootstrap": Program("debootstrap"),

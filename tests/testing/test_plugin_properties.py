@@ -129,4 +129,4 @@ def test_without_a_library_a_test_that_misses_it_is_told_why(machine, tmp_path, 
     output = run(machine, tmp_path, MISSING_THE_LIBRARY, NAMED, "--tb=short", "-p", "without_library")
 
     assert "2 failed, 1 passed" in output
-    assert output.count("installed without a C compiler") == explained
+    assert output.count("installed without a compiler for C23") == explained

@@ -8,9 +8,8 @@ from typing import Any
 from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord
 from bridge.aws.cloudhsm.resource_records import invalid
 
-type _Filters[T] = Mapping[
-    str, Callable[[T], str | None]
-]  # for each filter's name, how to read the value that it compares
+type _Filters[T] = Mapping[str, Callable[[T], str | None]]
+"""For each filter's name, how to read the value that it compares."""
 
 
 def filter_clusters(

@@ -109,8 +109,8 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
 def _warn_of_limits() -> None:
     if not exists(build.TREE_MODULE):
         click.echo(
-            "hsmbridge: The PKCS#11 library and the OpenSSL engine are missing, because no C compiler was found during "
-            "installation. Install one, run `hsmbridge pkcs11 --build`, and then this again.",
+            "hsmbridge: The PKCS#11 library and the OpenSSL engine are missing, because no compiler for C23 was found "
+            "during installation. Install one, run `hsmbridge pkcs11 --build`, and then this again.",
             err=True,
         )
 

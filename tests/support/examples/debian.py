@@ -17,7 +17,7 @@ mount -t sysfs sysfs sys
 mount --rbind /dev dev
 pivot_root . .
 umount --lazy .
-exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"
+exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 """
 """A script that takes the system's folder and a command. No other file of this machine stays within reach."""
 

@@ -73,7 +73,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
     if not exists(build.MODULE):
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            "The PKCS#11 module was not compiled, because no C compiler was found during installation: "
+            "The PKCS#11 module was not compiled, because no compiler for C23 was found during installation: "
             "install one, and run `hsmbridge pkcs11 --build`.",
         )
 
