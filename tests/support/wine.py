@@ -200,9 +200,9 @@ def make_prefix(wine: Wine) -> None:
 
 
 def install_wheel(wine: Wine) -> None:
-    """Let Windows' pip install the wheel and pytest. Linux' pip downloads, and follows only Linux' conditions."""
+    """Let Windows' pip install the wheel and pytest. Linux' pip downloads, and follows only its own conditions."""
     wheels = wine.folder / "wheels"
-    wanted = [*requirements_of(wine.wheel, WINDOWS), "JPype1", "pytest", "colorama"]
+    wanted = [*requirements_of(wine.wheel, WINDOWS), "JPype1", "pytest", "colorama", "typing_extensions"]
     target = (f"--platform={WINDOWS.wheel}", f"--python-version={PYTHON_VERSION}", "--only-binary=:all:")
     _run(_BUILDER, "-m", "pip", "download", *target, "--constraint=constraints.txt", f"--dest={wheels}", *wanted)
 
