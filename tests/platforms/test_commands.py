@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from bridge.cli.terminal.verbs import VERBS
+from bridge.manual import link
 from platforms.programs import PATIENCE, command, hsmbridge, jdk_tool, run
 
 LOGIN = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_USER": "alice", "HSM_PASSWORD": "Jörg's password"}
@@ -199,5 +200,5 @@ def test_powershell_runs_the_lines_of_the_manual(monkeypatch):
 def test_what_needs_the_container_says_so_in_one_line(arguments):
     assert hsmbridge(*arguments.split(), exit_code=1).stderr == (
         "hsmbridge: PKCS#11, OpenSSL and the client tree do not run on Windows: use hsmbridge's container "
-        "(docs/clients/container.md).\n"
+        f"(see {link('docs/clients/container.md')}).\n"
     )

@@ -18,7 +18,7 @@ BUILD_FOLDER = ROOT / "java/runtime/build"
 
 def compile_programs(classes: Path) -> Path:
     sources = TESTS.glob("runtime/java/*.java")
-    subprocess.run([JAVA.with_name("javac"), "-cp", jar_path(), "-d", classes, *sources], check=True)
+    subprocess.run([JAVA.with_name("javac"), "--release", "17", "-cp", jar_path(), "-d", classes, *sources], check=True)
     return classes
 
 
