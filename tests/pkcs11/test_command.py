@@ -20,7 +20,7 @@ def test_a_missing_module_or_compiler_is_explained(home, tmp_path, monkeypatch):
     assert result.exit_code == 1
     assert "hsmbridge pkcs11 --build" in result.output
     monkeypatch.setenv("CC", "/nonexistent/cc")
-    assert "no C compiler" in command.run(home, {}, "pkcs11", "--build").output
+    assert "no compiler for C23" in command.run(home, {}, "pkcs11", "--build").output
 
 
 def test_the_command_warns_if_openssl_has_no_provider(module, home, tmp_path, monkeypatch):
