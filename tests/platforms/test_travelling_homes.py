@@ -17,12 +17,14 @@ LOGIN = {"HSMBRIDGE_ADMIN_PASSWORD": "password-of-admin", "HSM_USER": "alice", "
 DATA = ("--hash-function", "sha256", "--data", base64.b64encode(b"order 1").decode())
 
 
-@pytest.fixture(params=[(2, None), (3, "Schlüssel zum Haus")], ids=["plain", "sealed-cluster"])
+@pytest.fixture(params=[(1, None), (3, "Schlüssel zum Haus")], ids=["plain", "sealed-cluster"])
 def hsms(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, folder: Path) -> int:
     """The number of a home's HSMs. Its login and its passphrase are in the variables."""
     count, passphrase = request.param
     for name, value in LOGIN.items():
         monkeypatch.setenv(name, value)
+    if count == 1:
+        monkeypatch.setenv("HSMBRIDGE_AS_AWS", "false")  # a strict cluster wants each key on two HSMs
     if passphrase is not None:
         monkeypatch.setenv("HSMBRIDGE_PASSPHRASE", passphrase)
     return count
