@@ -8,7 +8,7 @@ import pytest
 
 from bridge.testing.aws import ActiveCluster, AwsEndpoint
 from bridge.testing.fault_drills import Outcome
-from bridge.testing.machine_hsm import MachineHsm
+from bridge.testing.plugin.machine_hsm import MachineHsm
 from support.docs.pages import text_of
 from support.paths import ROOT
 

@@ -20,9 +20,9 @@ from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder
 from bridge.store.home.stored_counts import FOLDER, StoredCounts
-from bridge.testing.backlog import Backlog
 from bridge.testing.checks import Trial
 from bridge.testing.run_report import build_report
+from bridge.testing.servers.backlog import Backlog
 from support.engine.samples import new_aes
 from support.users import log_in
 

@@ -13,7 +13,7 @@ from bridge.cluster import drill_faults
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.testing import fault_drills
 from bridge.testing.hsm import TemporaryHsm
-from bridge.testing.hsm_requests import HsmRequests
+from bridge.testing.servers.hsm_requests import HsmRequests
 from support.docs.pages import block
 
 

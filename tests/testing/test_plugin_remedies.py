@@ -5,7 +5,7 @@ import re
 import pytest
 
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.testing.pytest_remedies import for_pytest
+from bridge.testing.plugin.remedies import for_pytest
 from testing.pytest_runs import run
 
 TESTS = """

@@ -119,12 +119,12 @@ def temporary(aws: bool, **values: Any) -> None:
             from bridge.cli.commands.aws.command import require_extra
 
             require_extra()
-            from bridge.testing.temporary_aws_server import serve
+            from bridge.testing.servers.temporary_aws_server import serve
 
             serve(lines(sys.stdin.buffer), sys.stdout, partial(_parse_shape, _REQUEST, defaults))
         else:
             with loading_modules():
-                from bridge.testing.temporary_hsm_server import serve_hsms
+                from bridge.testing.servers.temporary_hsm_server import serve_hsms
 
             parse_hsm = partial(_parse_shape, _HSM_REQUEST, defaults)
             serve_hsms(lines(sys.stdin.buffer), sys.stdout, _parse_faults, parse_hsm)

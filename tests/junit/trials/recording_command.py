@@ -5,7 +5,7 @@ import os
 
 from bridge.cli import main
 from bridge.production.report_file import observations_as_json
-from bridge.testing.backlog import Backlog
+from bridge.testing.servers.backlog import Backlog
 
 take = Backlog.take
 

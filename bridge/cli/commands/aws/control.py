@@ -37,7 +37,7 @@ def control() -> None:
     """
     from bridge.aws.cloudhsm.cluster_files import Homes
     from bridge.cli.commands.fault import parse_fault_options
-    from bridge.testing.first_cluster_server import FirstClusterServer, exclusive_control
+    from bridge.testing.servers.first_cluster_server import FirstClusterServer, exclusive_control
 
     forget_secrets(but_passphrase=True)
     with exit_on_signals(), existing_database() as records:

@@ -27,12 +27,12 @@ from bridge.testing.checks import Trial, parse_fail_on
 from bridge.testing.client_files import ClientFiles, library_note
 from bridge.testing.failure_clues import ClueLog
 from bridge.testing.hsm import TemporaryHsm
-from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
-from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.network_access import Endpoint, open_endpoint, serve_in_threads
-from bridge.testing.other_sources import OtherSources
 from bridge.testing.policy import Policy
 from bridge.testing.run_report import RunReport
+from bridge.testing.servers.hsm_requests import Answer, HsmRequests, Parser
+from bridge.testing.servers.line_protocol import LineProtocol
+from bridge.testing.servers.other_sources import OtherSources
 from bridge.text import setting, words
 from bridge.twin.key_files import PASSWORD_VARIABLES
 

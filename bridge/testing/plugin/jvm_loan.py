@@ -21,7 +21,7 @@ from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.patches import unpatched_call
 
 if TYPE_CHECKING:
-    from bridge.testing.moving_host import MovingHost
+    from bridge.testing.plugin.moving_host import MovingHost
 
 
 class _Fixture(NamedTuple):
@@ -155,7 +155,7 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         return is_older and not self._hsm.checkpoints.began_with(handle)
 
     def _fixture(self, clusters: Clusters) -> _Fixture:
-        from bridge.testing.moving_host import MovingHost
+        from bridge.testing.plugin.moving_host import MovingHost
 
         if not self._production or self._production not in _fixtures:
             python = MovingHost(clusters)

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import pytest
 
 from bridge.testing.patches import unpatched, unpatched_call
-from bridge.testing.pytest_project import in_project
-from bridge.testing.pytest_settings import (
+from bridge.testing.plugin.project import in_project
+from bridge.testing.plugin.settings import (
     given,
     has_file,
     reading_files,
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections import Counter
 
     from bridge.engine.findings.observations import Observation
-    from bridge.testing.machine import Machine
+    from bridge.testing.plugin.machine import Machine
     from bridge.testing.policy import Policy
 
 _COLLECT_NOTHING = ("help", "version", "markers", "cacheshow")
@@ -47,7 +47,7 @@ _WHILE_COLLECTING = pytest.StashKey[ExitStack]()
 
 def machine_of(config: pytest.Config) -> Machine:
     """Return the machine of this run."""
-    from bridge.testing.machine import Machine
+    from bridge.testing.plugin.machine import Machine
 
     if _MACHINE not in config.stash:
         config.stash[_MACHINE] = Machine(lambda: in_project(config))
@@ -142,7 +142,7 @@ def _spare_variables(config: pytest.Config, item: pytest.Item | None) -> dict[st
     from bridge.engine.findings.strict_mode import stated_strictness
     from bridge.properties.reading import read_properties
     from bridge.store.home.accepted_findings import set_accepted
-    from bridge.testing.pytest_findings import policy_of
+    from bridge.testing.plugin.findings import policy_of
 
     # A fixture may still write the file. If the mistake stays, the test's own HSM reports it.
     mistakes = (HsmError, OSError, TypeError, ValueError, pytest.UsageError, pytest.fail.Exception)

@@ -22,9 +22,9 @@ from bridge.system import real_time
 from bridge.system.forks import on_fork
 from bridge.testing.fixture_options import HELP
 from bridge.testing.patches import unpatched_call
-from bridge.testing.pytest_machine import close_machine, take_from_spare
-from bridge.testing.pytest_project import in_project
-from bridge.testing.pytest_settings import configured, given, uses_hsm
+from bridge.testing.plugin.project import in_project
+from bridge.testing.plugin.settings import configured, given, uses_hsm
+from bridge.testing.plugin.standby import close_machine, take_from_spare
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
@@ -170,7 +170,7 @@ class Reporter:
         if not observations:
             return
 
-        from bridge.testing.pytest_findings import judge_outside_tests
+        from bridge.testing.plugin.findings import judge_outside_tests
         from bridge.testing.run_report import of_test
 
         declared, findings = unpatched_call(judge_outside_tests)(self._config, place, observations)
@@ -253,7 +253,7 @@ class Reporter:
     def _publish(self, *, has_run_all: bool) -> str:
         """Write the report's file, and return the text for the terminal."""
         from bridge.production.report_file import observations_from_json
-        from bridge.testing.pytest_remedies import SPELLING, for_pytest
+        from bridge.testing.plugin.remedies import SPELLING, for_pytest
         from bridge.testing.run_report import STOPPED_PYTEST
 
         results = self._results

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 import pytest
 
 from bridge.system.working_directory import in_folder, working_directory
-from bridge.testing.pytest_settings import uses_hsm
+from bridge.testing.plugin.settings import uses_hsm
 
 _FOR_JVM = ("JAVA_HOME", "PATH", "LANG", "LC_ALL", "LC_CTYPE")
 

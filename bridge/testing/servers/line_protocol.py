@@ -11,7 +11,7 @@ from bridge.engine import HsmError
 from bridge.system import real_time
 from bridge.system.processes import Parent
 from bridge.system.streams import has_lost_reader
-from bridge.testing.hsm_requests import Answer, DrillStopped
+from bridge.testing.servers.hsm_requests import Answer, DrillStopped
 from bridge.testing.temporary_folder import translate_full_disk
 from bridge.text import strip_bom_and_newline
 

@@ -17,8 +17,8 @@ from bridge.store.disk.layout import SERVICE
 from bridge.store.disk.private_files import make_folder
 from bridge.system.locks import PathLock
 from bridge.testing.checkpoints import Checkpoints
-from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
-from bridge.testing.line_protocol import LineProtocol
+from bridge.testing.servers.hsm_requests import Answer, HsmRequests, Parser
+from bridge.testing.servers.line_protocol import LineProtocol
 from bridge.text import words
 
 _NOT_OFFERED = ("accept", "check", "expect")

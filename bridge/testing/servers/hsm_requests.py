@@ -15,13 +15,13 @@ from bridge.cluster.fault_settings import order
 from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.judge import FailOn
-from bridge.testing.backlog import Backlog
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.checks import Trial, parse_fail_on
 from bridge.testing.failure_clues import ClueLog
 from bridge.testing.fault_drills import FAULT_TIMEOUT, drill
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.run_report import build_report, report_lines
+from bridge.testing.servers.backlog import Backlog
 
 Parser = Callable[[Sequence[str]], Any]
 Answer = Mapping[str, object]

@@ -10,7 +10,7 @@ from typing import Any, TypedDict
 import pytest
 
 from bridge.testing.patches import unpatched_call
-from bridge.testing.pytest_settings import shape_of
+from bridge.testing.plugin.settings import shape_of
 
 _CHOOSE_HSM = ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG", "HSMBRIDGE_ENDPOINT")
 _CHOOSE_DATA_FOLDER = ("XDG_DATA_HOME", "HOME", "LOCALAPPDATA")

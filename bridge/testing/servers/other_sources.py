@@ -7,8 +7,8 @@ from collections import Counter
 from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import Declarations
 from bridge.server import metrics
-from bridge.testing.hsm_requests import HsmRequests
 from bridge.testing.run_report import of_test
+from bridge.testing.servers.hsm_requests import HsmRequests
 
 
 class OtherSources:

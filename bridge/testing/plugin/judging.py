@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from bridge.testing.patches import unpatched_call
-from bridge.testing.pytest_machine import has_spare, take_from_spare
-from bridge.testing.pytest_marker import advice_on_marker
-from bridge.testing.pytest_report import REPORTER
+from bridge.testing.plugin.marker import advice_on_marker
+from bridge.testing.plugin.report import REPORTER
+from bridge.testing.plugin.standby import has_spare, take_from_spare
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -70,7 +70,7 @@ def _add_wider_fixtures(item: pytest.Item) -> None:
 
 @unpatched_call
 def _new_findings(item: pytest.Item) -> str:
-    from bridge.testing.pytest_findings import new_findings
+    from bridge.testing.plugin.findings import new_findings
 
     findings = new_findings(item.stash[_TRIAL])
     if findings and item.stash[_IS_RERUN]:
@@ -156,8 +156,8 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
 @unpatched_call
 def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
-    from bridge.testing.pytest_neighbours import advice_on_plugins
-    from bridge.testing.pytest_remedies import (
+    from bridge.testing.plugin.neighbours import advice_on_plugins
+    from bridge.testing.plugin.remedies import (
         advice_after,
         advice_on_kept_library,
         advice_on_library,

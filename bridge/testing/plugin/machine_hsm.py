@@ -12,8 +12,8 @@ from bridge.engine import Session
 from bridge.engine.forwarding import ForwardingSession
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome
 from bridge.testing.hsm import JudgedHsm
-from bridge.testing.machine import Machine
 from bridge.testing.patches import require_real_files, unpatched_call
+from bridge.testing.plugin.machine import Machine
 from bridge.testing.policy import Policy
 
 if TYPE_CHECKING:

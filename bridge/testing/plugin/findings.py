@@ -15,9 +15,9 @@ from bridge.production.judge import FailOn
 from bridge.properties.reading import read_properties
 from bridge.testing.checks import Trial, require_passable
 from bridge.testing.fixture_options import POLICY
+from bridge.testing.plugin.remedies import advice_on_switches, for_pytest
+from bridge.testing.plugin.settings import configured, given, in_file, markers_of, reading_files, shape_of
 from bridge.testing.policy import Policy
-from bridge.testing.pytest_remedies import advice_on_switches, for_pytest
-from bridge.testing.pytest_settings import configured, given, in_file, markers_of, reading_files, shape_of
 from bridge.testing.templates import strictness_of_shape
 
 

@@ -34,10 +34,10 @@ from bridge.store.home.accepted_findings import set_accepted
 from bridge.system import real_time
 from bridge.system.files import remove_folder
 from bridge.system.process_privacy import forget_secrets
-from bridge.testing.hsm_requests import Answer, Parser
-from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.policy import Policy, split_options
 from bridge.testing.run_report import RunReport, observations_in
+from bridge.testing.servers.hsm_requests import Answer, Parser
+from bridge.testing.servers.line_protocol import LineProtocol
 from bridge.testing.templates import parse_shape, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons, translate_full_disk
 from bridge.text import setting, words

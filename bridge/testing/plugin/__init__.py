@@ -11,7 +11,7 @@ import pytest
 
 from bridge.testing.fixture_options import HELP, POLICY
 from bridge.testing.patches import unpatched_fixture
-from bridge.testing.pytest_settings import (
+from bridge.testing.plugin.settings import (
     INI_TYPES,
     OPTIONS,
     OTHER_HSM,
@@ -33,16 +33,16 @@ if TYPE_CHECKING:
     from bridge.engine.findings.observations import Observation
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.hsm import TemporaryHsm
-    from bridge.testing.jvm_loan import JvmLoan
+    from bridge.testing.plugin.jvm_loan import JvmLoan
 
 # Each imports only those before it: pytest warns of a plugin that was imported earlier.
 pytest_plugins = [
-    "bridge.testing.pytest_project",
-    "bridge.testing.pytest_marker",
-    "bridge.testing.pytest_machine",
-    "bridge.testing.pytest_report",
-    "bridge.testing.pytest_judging",
-    "bridge.testing.pytest_jvm",
+    "bridge.testing.plugin.project",
+    "bridge.testing.plugin.marker",
+    "bridge.testing.plugin.standby",
+    "bridge.testing.plugin.report",
+    "bridge.testing.plugin.judging",
+    "bridge.testing.plugin.jvm",
 ]
 
 _LOAN: pytest.StashKey[JvmLoan] = pytest.StashKey()
@@ -68,7 +68,7 @@ def pytest_configure(config: pytest.Config) -> None:
     settings = {name: configured(config, name) for name in OPTIONS}
     if any(settings[name] for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
-        from bridge.testing.pytest_findings import configured_policy
+        from bridge.testing.plugin.findings import configured_policy
 
         try:
             configured_policy(config, properties_file(config))
@@ -112,13 +112,13 @@ def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
 @unpatched_fixture
 def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     """The marker asks for this name, because a project may call its own fixture ``cloudhsm``, such as a client."""
-    from bridge.testing.jvm_loan import JvmLoan
-    from bridge.testing.machine_hsm import MachineHsm
-    from bridge.testing.pytest_findings import policy_of
-    from bridge.testing.pytest_judging import PROPERTIES, judged
-    from bridge.testing.pytest_machine import machine_of
-    from bridge.testing.pytest_marker import VARIABLES, environment_logins, project_variables
-    from bridge.testing.pytest_report import REPORTER
+    from bridge.testing.plugin.findings import policy_of
+    from bridge.testing.plugin.judging import PROPERTIES, judged
+    from bridge.testing.plugin.jvm_loan import JvmLoan
+    from bridge.testing.plugin.machine_hsm import MachineHsm
+    from bridge.testing.plugin.marker import VARIABLES, environment_logins, project_variables
+    from bridge.testing.plugin.report import REPORTER
+    from bridge.testing.plugin.standby import machine_of
 
     __tracebackhide__ = True  # --showlocals would print passwords
     shape = shape_of(request.config, request.node)
@@ -160,8 +160,8 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 @unpatched_fixture
 def _aws_process(pytestconfig: pytest.Config) -> Iterator[AwsEndpoint]:
     from bridge.testing.aws import AwsEndpoint
-    from bridge.testing.pytest_project import in_project
-    from bridge.testing.pytest_report import REPORTER
+    from bridge.testing.plugin.project import in_project
+    from bridge.testing.plugin.report import REPORTER
     from bridge.testing.run_report import observations_in
 
     with in_project(pytestconfig):
@@ -188,10 +188,10 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
         reset(): deletes everything, as happens after each test. The address stays.
     """
     from bridge.production.report_file import observations_from_json
-    from bridge.testing.pytest_findings import policy_of
-    from bridge.testing.pytest_judging import judged
-    from bridge.testing.pytest_marker import give_marked_hsm
-    from bridge.testing.pytest_report import REPORTER
+    from bridge.testing.plugin.findings import policy_of
+    from bridge.testing.plugin.judging import judged
+    from bridge.testing.plugin.marker import give_marked_hsm
+    from bridge.testing.plugin.report import REPORTER
     from bridge.testing.run_report import observations_in
 
     def observations() -> Counter[Observation]:
@@ -241,9 +241,9 @@ def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) ->
     ``cloudhsm`` does so too, unless you have chosen an HSM with ``bridge.jvm.start(home)`` or a system property.
     A provider object that your fixture has kept stays with its own HSM, and is not judged.
     """
-    from bridge.testing.jvm_loan import JvmLoan
-    from bridge.testing.pytest_jvm import make_way_for_jvm
-    from bridge.testing.pytest_project import variables_for_jvm
+    from bridge.testing.plugin.jvm import make_way_for_jvm
+    from bridge.testing.plugin.jvm_loan import JvmLoan
+    from bridge.testing.plugin.project import variables_for_jvm
 
     require_class_path(request.config)
     make_way_for_jvm()

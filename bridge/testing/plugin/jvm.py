@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from bridge.testing.pytest_settings import class_path
+from bridge.testing.plugin.settings import class_path
 
 _JVM_CAME_FIRST = pytest.StashKey[bool]()
 _SIGACTION_BYTES = 512  # more than any system's `struct sigaction` has

@@ -1,0 +1,1 @@
+"""The servers through which tests in Java control their HSMs."""
