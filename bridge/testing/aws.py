@@ -21,7 +21,7 @@ from bridge.production.report_file import observations_from_json
 from bridge.properties.settings import NO_PROPERTIES
 from bridge.system import real_time
 from bridge.system.proxies import no_proxy_variables
-from bridge.testing.checks import Trial, report_at_close
+from bridge.testing.checks import Check, report_at_close
 from bridge.testing.patches import unpatched_call
 from bridge.testing.policy import Policy
 
@@ -199,7 +199,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
             self._process.communicate()
 
         declared = self._policy.declarations.applied_to(observations_from_json(self.uses))
-        report_at_close(Trial("", self._policy.fail_on, [declared.copy]).new_failure(), thrown)
+        report_at_close(Check("", self._policy.fail_on, [declared.copy]).new_failure(), thrown)
 
     def __exit__(self, _kind: object, thrown: BaseException | None, _traceback: object) -> None:
         self._close(thrown)

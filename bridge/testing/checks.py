@@ -59,7 +59,7 @@ class Failure:
         }
 
 
-class Trial:
+class Check:
     """Judges one test, however often it is asked.
 
     Attributes:

@@ -22,7 +22,7 @@ from bridge.production.report_file import JsonObservations, observations_as_json
 from bridge.properties.reading import read_properties
 from bridge.store.home.accepted_findings import set_accepted
 from bridge.system.files import make_private_folder
-from bridge.testing.checks import Trial, report_at_close, require_passable
+from bridge.testing.checks import Check, report_at_close, require_passable
 from bridge.testing.client_files import ClientFiles
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
@@ -207,7 +207,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
             self._is_closed = True
 
         declared = self.policy.declarations.applied_to(observations)
-        report_at_close(Trial("", self.policy.fail_on, [declared.copy]).new_failure(), thrown)
+        report_at_close(Check("", self.policy.fail_on, [declared.copy]).new_failure(), thrown)
 
     def __exit__(self, _kind: object, thrown: BaseException | None, _traceback: object) -> None:
         self._close(thrown)

@@ -20,7 +20,7 @@ from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder
 from bridge.store.home.stored_counts import FOLDER, StoredCounts
-from bridge.testing.checks import Trial
+from bridge.testing.checks import Check
 from bridge.testing.run_report import build_report
 from bridge.testing.servers.backlog import Backlog
 from support.engine.samples import new_aes
@@ -37,7 +37,7 @@ class Checks(Backlog):
     """Judges a home's backlog as the request ``check`` does."""
 
     def check(self, test, fail_on):
-        return Trial(test, fail_on, [lambda: self.take(test)]).new_failure()
+        return Check(test, fail_on, [lambda: self.take(test)]).new_failure()
 
     def rows(self):
         return observations_as_json(self.observations())

@@ -13,7 +13,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import parse_reasons
 from bridge.production.judge import FailOn
 from bridge.properties.reading import read_properties
-from bridge.testing.checks import Trial, require_passable
+from bridge.testing.checks import Check, require_passable
 from bridge.testing.fixture_options import POLICY
 from bridge.testing.plugin.remedies import advice_on_switches, for_pytest
 from bridge.testing.plugin.settings import configured, given, in_file, markers_of, reading_files, shape_of
@@ -61,9 +61,9 @@ def _options(verb: str, names: Sequence[str]) -> str:
     return " ".join(f'--cloudhsm-{verb}="{name}=REASON"' for name in names)
 
 
-def new_findings(trial: Trial, declaration: Callable[[str, Sequence[str]], str] = _marker) -> str:
+def new_findings(check: Check, declaration: Callable[[str, Sequence[str]], str] = _marker) -> str:
     """Describe the findings that fail a test, and that no earlier call has; empty if there are none."""
-    failure = None if trial.fail_on is FailOn.NEVER else trial.new_failure()
+    failure = None if check.fail_on is FailOn.NEVER else check.new_failure()
     if failure is None:
         return ""
 
@@ -81,4 +81,4 @@ def judge_outside_tests(
         return observations, str(mistake)
 
     declared = policy.declarations.applied_to(observations)
-    return declared, new_findings(Trial(place, policy.fail_on, [declared.copy]), _options)
+    return declared, new_findings(Check(place, policy.fail_on, [declared.copy]), _options)

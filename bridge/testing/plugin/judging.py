@@ -18,11 +18,11 @@ if TYPE_CHECKING:
 
     from bridge.engine.findings.observations import Observation
     from bridge.properties.settings import Properties
-    from bridge.testing.checks import Source, Trial
+    from bridge.testing.checks import Check, Source
     from bridge.testing.policy import Policy
 
 PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
-_TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
+_CHECK: pytest.StashKey[Check] = pytest.StashKey()
 _FINISHED = pytest.StashKey[list["Counter[Observation]"]]()  # of the test's HSMs that are gone, also in earlier tries
 _IS_RERUN = pytest.StashKey[bool]()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
@@ -35,7 +35,7 @@ def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> It
 
     A test's HSMs are its own, so their counts stay where they are.
     """
-    from bridge.testing.checks import Trial
+    from bridge.testing.checks import Check
 
     def declared() -> Counter[Observation]:
         return policy.declarations.applied_to(source())
@@ -45,26 +45,26 @@ def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> It
 
     # A plugin that runs a test again must not turn its findings green: some code runs only once.
     finished = item.stash.setdefault(_FINISHED, [])
-    if _TRIAL not in item.stash:
-        item.stash[_TRIAL] = Trial(item.nodeid, policy.fail_on, [each.copy for each in finished])
+    if _CHECK not in item.stash:
+        item.stash[_CHECK] = Check(item.nodeid, policy.fail_on, [each.copy for each in finished])
         item.stash[_IS_RERUN] = bool(finished)
     _add_wider_fixtures(item)
 
-    item.stash[_TRIAL].sources.append(declared)
+    item.stash[_CHECK].sources.append(declared)
     yield
-    item.stash[_TRIAL].sources.remove(declared)
+    item.stash[_CHECK].sources.remove(declared)
     _add_finished(item, declared())
 
 
 def _add_finished(item: pytest.Item, observations: Counter[Observation]) -> None:
-    item.stash[_TRIAL].sources.append(observations.copy)
+    item.stash[_CHECK].sources.append(observations.copy)
     item.stash[_FINISHED].append(observations)
     item.config.stash[REPORTER].add_observations(item, observations)
 
 
 def _add_wider_fixtures(item: pytest.Item) -> None:
     """Count for a test what the fixtures of wider scopes have done in its set-up or teardown."""
-    if _TRIAL in item.stash and (observations := take_from_spare(item.config)):
+    if _CHECK in item.stash and (observations := take_from_spare(item.config)):
         _add_finished(item, observations)
 
 
@@ -72,7 +72,7 @@ def _add_wider_fixtures(item: pytest.Item) -> None:
 def _new_findings(item: pytest.Item) -> str:
     from bridge.testing.plugin.findings import new_findings
 
-    findings = new_findings(item.stash[_TRIAL])
+    findings = new_findings(item.stash[_CHECK])
     if findings and item.stash[_IS_RERUN]:
         findings += "\nThe findings of this test's earlier tries count too."
     return findings
@@ -92,7 +92,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 
 
 def _fail_for_findings(item: pytest.Item) -> None:
-    if _TRIAL not in item.stash:
+    if _CHECK not in item.stash:
         return
 
     findings = _new_findings(item)
@@ -120,7 +120,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         item.config.stash[REPORTER].add_run(item)
     if call.when == "teardown":
         item.config.stash[REPORTER].end_test(item, report)
-    if _TRIAL not in item.stash:
+    if _CHECK not in item.stash:
         return
 
     # The test goes on after a skipped subtest, and is judged when it ends.
@@ -136,7 +136,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 
     item.stash[_RAISED] = ""
     if call.when == "teardown":
-        del item.stash[_TRIAL]  # another plugin may run the test again
+        del item.stash[_CHECK]  # another plugin may run the test again
 
 
 def _fail_despite_skip(report: pytest.TestReport) -> None:
@@ -174,7 +174,7 @@ def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:
         lines += advice_on_library(item.stash[PROPERTIES], report.longreprtext)
-    clues = item.stash[_TRIAL].clues(messages_of(call.excinfo.value) if call.excinfo else "")
+    clues = item.stash[_CHECK].clues(messages_of(call.excinfo.value) if call.excinfo else "")
     text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(clues)]))
     if not text:
         return

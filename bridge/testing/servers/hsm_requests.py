@@ -16,7 +16,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.judge import FailOn
 from bridge.testing.checkpoints import Checkpoints
-from bridge.testing.checks import Trial, parse_fail_on
+from bridge.testing.checks import Check, parse_fail_on
 from bridge.testing.failure_clues import ClueLog
 from bridge.testing.fault_drills import FAULT_TIMEOUT, drill
 from bridge.testing.key_operations import KeyOperations
@@ -138,7 +138,7 @@ class HsmRequests:
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}
 
     def _check(self, fail_on: FailOn, test: str) -> Answer:
-        failure = Trial(test, fail_on, [partial(self.take, test)]).new_failure()
+        failure = Check(test, fail_on, [partial(self.take, test)]).new_failure()
         return failure.as_answer() if failure else {}
 
     def _inject(self, options: Sequence[str]) -> None:

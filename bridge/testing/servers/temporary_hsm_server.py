@@ -23,7 +23,7 @@ from bridge.properties.switches import jce_command_line
 from bridge.server.threaded_daemon import prepare_process
 from bridge.system.process_privacy import forget_secrets
 from bridge.system.resources import allow_open_files
-from bridge.testing.checks import Trial, parse_fail_on
+from bridge.testing.checks import Check, parse_fail_on
 from bridge.testing.client_files import ClientFiles, library_note
 from bridge.testing.failure_clues import ClueLog
 from bridge.testing.hsm import TemporaryHsm
@@ -167,7 +167,7 @@ class _Server:
         return self._verdict(own.test, hsm.fail_on, unjudged)
 
     def _verdict(self, test: str, fail_on: FailOn, sources: Sequence[Counter[Observation]]) -> Answer:
-        failure = Trial(test, fail_on, [each.copy for each in sources]).new_failure()
+        failure = Check(test, fail_on, [each.copy for each in sources]).new_failure()
         if failure is None:
             return {}
 
