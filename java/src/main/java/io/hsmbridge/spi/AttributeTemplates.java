@@ -71,15 +71,6 @@ final class AttributeTemplates {
   private static final Set<KeyAttribute> COMPONENTS =
       plus(SECRET, KeyAttribute.MODULUS, KeyAttribute.EC_POINT);
 
-  /** Parts of a key to import, which the factories read from the map. */
-  private static final Set<KeyAttribute> IMPORTED =
-      plus(
-          COMPONENTS,
-          KeyAttribute.MODULUS_BITS,
-          KeyAttribute.PUBLIC_EXPONENT,
-          KeyAttribute.EC_PARAMS,
-          KeyAttribute.MLDSA_ALGORITHM);
-
   private AttributeTemplates() {}
 
   private static Set<KeyAttribute> plus(Set<KeyAttribute> set, KeyAttribute... more) {
@@ -89,19 +80,10 @@ final class AttributeTemplates {
   }
 
   /**
-   * Creates a template for a key to unwrap or derive, without key components. Throws for an invalid
-   * size or curve.
+   * Creates a template for a key to generate, unwrap or derive. Throws for an invalid size or
+   * curve, and for key components, such as {@code EC_POINT} or {@code VALUE}.
    */
   static Map<String, Object> of(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
-    return without(COMPONENTS, map);
-  }
-
-  /**
-   * Like {@link #of}, for a key to generate; refuses key components, such as {@code EC_POINT} or
-   * {@code VALUE}.
-   */
-  static Map<String, Object> forGeneration(KeyAttributesMap map)
-      throws InvalidAlgorithmParameterException {
     for (KeyAttribute component : COMPONENTS) {
       if (map != null && map.get(component) != null) {
         AddAttributeException cause =
@@ -111,22 +93,23 @@ final class AttributeTemplates {
                 new AddAttributeException(
                     "Unsupported Attribute: "
                         + component
-                        + " is computed when a key is generated; leave it out."));
+                        + " is computed when a key is generated, unwrapped or derived; leave it out."));
         throw new InvalidAlgorithmParameterException(cause.getMessage(), cause);
       }
     }
-    return of(map);
+    return withoutComponents(map);
   }
 
   /**
    * Creates a template for a key to import, with its encoding as the attribute {@code name}.
-   * Refuses another class or type.
+   * Refuses another class or type. The engine compares the size, curve and parameter set with the
+   * key.
    */
   static Map<String, Object> forImport(
       KeyAttributesMap map, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
     try {
-      Map<String, Object> template = without(IMPORTED, map);
+      Map<String, Object> template = withoutComponents(map);
       if (keyType == Attributes.TYPE_EC_EDWARDS) {
         replaceEcWithEdwards(template);
       }
@@ -239,7 +222,7 @@ final class AttributeTemplates {
     }
 
     try {
-      Map<String, Object> template = of(map);
+      Map<String, Object> template = withoutComponents(map);
       if (map != null && map.get(KeyAttribute.MODULUS) != null) {
         template.put(Attributes.MODULUS, unsigned((byte[]) map.get(KeyAttribute.MODULUS)));
       }
@@ -252,11 +235,11 @@ final class AttributeTemplates {
     }
   }
 
-  private static Map<String, Object> without(Set<KeyAttribute> excluded, KeyAttributesMap map)
+  private static Map<String, Object> withoutComponents(KeyAttributesMap map)
       throws InvalidAlgorithmParameterException {
     Map<String, Object> template = new HashMap<>();
     for (KeyAttribute attribute : KeyAttribute.values()) {
-      Object value = map == null || excluded.contains(attribute) ? null : map.get(attribute);
+      Object value = map == null || COMPONENTS.contains(attribute) ? null : map.get(attribute);
       if (value != null) {
         template.put(name(attribute), value(attribute, value));
       }
@@ -284,12 +267,30 @@ final class AttributeTemplates {
       // The constants of both enums have the same names, such as MlDsa44.
       case MLDSA_ALGORITHM ->
           MldsaSet.valueOf(((Enum<?>) value).name().replace("MlDsa", "ML_DSA_")).number;
-      case ID -> value instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : value;
+      case LABEL -> checkText(attribute, (String) value);
+      case ID ->
+          value instanceof String text
+              ? checkText(attribute, text).getBytes(StandardCharsets.UTF_8)
+              : value;
       case PUBLIC_EXPONENT -> unsigned((byte[]) value);
       case EC_PARAMS ->
           value instanceof ECParameterSpec parameters ? curve(parameters).der() : value;
       default -> value;
     };
+  }
+
+  /** Refuses half a surrogate pair, for which {@code getBytes} would write a question mark. */
+  private static String checkText(KeyAttribute attribute, String text)
+      throws InvalidAlgorithmParameterException {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw Refusal.ofThisProvider(
+          "text that is not Unicode",
+          new InvalidAlgorithmParameterException(
+              attribute
+                  + " is not valid Unicode: it has half a surrogate pair. Use a String of whole characters"
+                  + (attribute == KeyAttribute.ID ? ", or a byte[]." : ".")));
+    }
+    return text;
   }
 
   private static long bytesOfBits(long bits) throws InvalidAlgorithmParameterException {

@@ -98,7 +98,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
     }
     Map<String, Object> next;
     try {
-      next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
+      next = AttributeTemplates.of((KeyAttributesMap) parameters);
       algorithm.complete(next);
     } catch (InvalidAlgorithmParameterException e) {
       throw Refusal.attach("refused-attribute", "KeyAttributesMap", new Work("generate", 0), e);

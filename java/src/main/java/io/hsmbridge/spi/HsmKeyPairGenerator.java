@@ -79,8 +79,8 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   private void useAttributes(KeyPairAttributesMap pair) throws InvalidAlgorithmParameterException {
     try {
-      Map<String, Object> ofPublic = AttributeTemplates.forGeneration(pair.getPublic());
-      Map<String, Object> ofPrivate = AttributeTemplates.forGeneration(pair.getPrivate());
+      Map<String, Object> ofPublic = AttributeTemplates.of(pair.getPublic());
+      Map<String, Object> ofPrivate = AttributeTemplates.of(pair.getPrivate());
       complete(ofPublic, ofPrivate);
       setTemplates(ofPublic, ofPrivate);
     } catch (InvalidAlgorithmParameterException e) {

@@ -37,6 +37,11 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
           new InvalidAlgorithmParameterException(
               "An RSA key pair of this HSM has no parameters of its own."));
     }
+    if (spec.getPublicExponent().signum() < 0) { // the engine would read its bytes without the sign
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "The public exponent is a positive number, such as RSAKeyGenParameterSpec.F4."));
+    }
     use(spec.getKeysize(), spec.getPublicExponent());
   }
 

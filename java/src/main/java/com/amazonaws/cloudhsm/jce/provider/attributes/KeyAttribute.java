@@ -52,7 +52,7 @@ public enum KeyAttribute {
    * for import only.
    */
   VALUE(true, byte[].class),
-  /** byte[], big-endian: of an RSA key; for import and search. */
+  /** byte[], big-endian without a sign, like all numbers of RSA; for import and search. */
   MODULUS(byte[].class),
   /** Integer or Long: the length of an RSA modulus in bits. */
   MODULUS_BITS(Integer.class, Long.class),
