@@ -1,10 +1,13 @@
 """``bridge.jvm.start``: a JVM for Python programs."""
 
 import subprocess
+import sys
 
 import pytest
 
-from bridge.jvm import find_jdk
+from bridge.jvm import find_jdk, jar_path
+
+ATTRIBUTES = "com.amazonaws.cloudhsm.jce.provider.attributes"
 
 PRELUDE = """
 import json, logging, jpype, bridge.jvm
@@ -42,6 +45,53 @@ def test_refused_start_names_the_cause(runner, program, expected):
 def test_running_jvm_gets_the_provider(runner, own_start):
     ran = runner.python(f"{PRELUDE}{own_start}; print(start().getName())")
     assert ran.stdout == "CloudHSM\n", ran.stderr
+
+
+def compile_map(folder, name, source):
+    file = folder / f"{name}.java"
+    file.write_text(f"package {ATTRIBUTES}; {source}")
+    subprocess.run([find_jdk() / "bin/javac", "--release", "17", "-cp", jar_path(), "-d", folder, file], check=True)
+
+
+@pytest.mark.parametrize("name", ["KeyAttributesMap", "OwnMap"])
+def test_map_from_before_the_import_takes_bytes(runner, tmp_path, name):
+    source = """public class OwnMap extends KeyAttributesMap {
+      public Object put(KeyAttribute attribute, Object value)
+          throws com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException {
+        return super.put(attribute, value);
+      }
+    }"""
+    compile_map(tmp_path, "OwnMap", source)
+
+    program = f"""
+import jpype
+jpype.startJVM(classpath={[str(jar_path()), str(tmp_path)]})
+attributes = jpype.JClass("{ATTRIBUTES}.{name}")()
+name = jpype.JClass("{ATTRIBUTES}.KeyAttribute").ID
+attributes.put(name, "first")
+import bridge.jvm
+attributes.put(name, bytes([255]))
+print(bytes(attributes.get(name)).hex())
+"""
+
+    # Not `runner.python`, whose processes have imported the package already.
+    ran = subprocess.run(
+        [sys.executable, "-c", program], env=runner.environment, capture_output=True, text=True, check=False
+    )
+
+    assert ran.stdout == "ff\n", ran.stderr
+
+
+def test_map_of_another_jar_is_left_alone(runner, tmp_path):
+    source = "public class KeyAttributesMap { public Object put(Object name, Object value) { return value; } }"
+    compile_map(tmp_path, "KeyAttributesMap", source)
+
+    ran = runner.python(f"""{PRELUDE}
+jpype.startJVM(classpath=[{str(tmp_path)!r}])
+print(jpype.JClass("{ATTRIBUTES}.KeyAttributesMap")().put("SIZE", 1).getClass().getName())
+""")
+
+    assert ran.stdout == "java.lang.Long\n", ran.stderr
 
 
 def test_running_jvm_with_the_class_of_aws_is_refused(runner, tmp_path):

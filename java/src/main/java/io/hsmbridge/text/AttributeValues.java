@@ -1,5 +1,7 @@
 package io.hsmbridge.text;
 
+import java.util.Set;
+
 /**
  * The values that work for the attributes of keys, for messages. It names only constants that AWS's
  * jar is known to have, so that a program that follows it also compiles for production.
@@ -11,7 +13,25 @@ public final class AttributeValues {
       " Use EcParams.EC_CURVE_PRIME256 (secp256r1), EcParams.EC_CURVE_PRIME384 (secp384r1),"
           + " EcParams.EC_CURVE_SECP521 (secp521r1) or EcParams.EC_CURVE_SECP256 (secp256k1).";
 
+  private static final Set<String> RSA_NUMBERS =
+      Set.of(
+          "MODULUS",
+          "PUBLIC_EXPONENT",
+          "PRIVATE_EXPONENT",
+          "PRIME_P",
+          "PRIME_Q",
+          "PRIME_EXPONENT_P",
+          "PRIME_EXPONENT_Q",
+          "CRT_COEFFICIENT");
+
   private AttributeValues() {}
+
+  /**
+   * Returns whether the bytes of the {@code KeyAttribute} with this name are a big-endian number.
+   */
+  public static boolean isRsaNumber(String attribute) {
+    return RSA_NUMBERS.contains(attribute);
+  }
 
   /**
    * Returns a sentence to append to a message, with its leading space, for the name of a {@code
@@ -34,16 +54,8 @@ public final class AttributeValues {
               + " multiple of 8.";
       case "MODULUS_BITS" -> " Use a number of bits, such as 2048, 3072 or 4096.";
       case "PUBLIC_EXPONENT" -> " The usual one is BigInteger.valueOf(65537).toByteArray().";
-      case "MODULUS",
-          "PRIVATE_EXPONENT",
-          "PRIME_P",
-          "PRIME_Q",
-          "PRIME_EXPONENT_P",
-          "PRIME_EXPONENT_Q",
-          "CRT_COEFFICIENT" ->
-          " Use toByteArray() of the BigInteger.";
       case "EC_POINT" -> " Use getW() of the ECPublicKey.";
-      default -> "";
+      default -> isRsaNumber(attribute) ? " Use toByteArray() of the BigInteger." : "";
     };
   }
 }

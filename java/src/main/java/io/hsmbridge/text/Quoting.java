@@ -43,6 +43,9 @@ public final class Quoting {
     if (value == null) {
       return "null";
     }
+    if (value instanceof PythonValue python) {
+      return python.description();
+    }
     String name = value.getClass().getSimpleName();
     return name.isEmpty() ? value.getClass().getName() : name;
   }

@@ -2,6 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import io.hsmbridge.finding.Outbox;
 import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.text.Quoting;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,11 +102,16 @@ public class CloudHsmClusterBuilder {
    */
   public CloudHsmClusterBuilder withOptions(OptionalParameters option, Object value) {
     if (value != null && !(value instanceof Boolean)) {
+      String given = value instanceof String ? "the String \"" + value + "\"" : Quoting.type(value);
       throw Outbox.failed(
           "withOptions",
           Refusal.ofAnyProvider(
               new IllegalArgumentException(
-                  "withOptions: " + option + " takes true or false, not \"" + value + "\".")));
+                  "withOptions: "
+                      + option
+                      + " takes a boolean, true or false, not "
+                      + given
+                      + ".")));
     }
     return value == null ? this : withOptions(option, ((Boolean) value).booleanValue());
   }
