@@ -17,6 +17,7 @@ from typing import Any, NamedTuple, TypedDict
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
+from bridge.store.disk.throwaway import is_throwaway
 from bridge.system.closing import close_on_error
 from bridge.system.path_checks import exists
 
@@ -25,6 +26,7 @@ Record = dict[str, Any]
 
 
 _SETTINGS = ("PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA fullfsync = ON")
+_SETTINGS_IN_TESTS = ("PRAGMA synchronous = OFF", "PRAGMA journal_mode = WAL")
 _TABLE = """
 CREATE TABLE IF NOT EXISTS records (
   kind TEXT NOT NULL, account TEXT NOT NULL, region TEXT NOT NULL, name TEXT NOT NULL, content TEXT NOT NULL,
@@ -117,7 +119,8 @@ class Records:
                 require_private(file)
             else:
                 write_new(file, b"")
-            self._database = connect(file, *_SETTINGS, _TABLE, _BY_TIME, _BY_KEY)
+            settings = _SETTINGS_IN_TESTS if is_throwaway(file.absolute()) else _SETTINGS
+            self._database = connect(file, *settings, _TABLE, _BY_TIME, _BY_KEY)
             self._observer = connect(file)
 
     def refresh(self) -> None:

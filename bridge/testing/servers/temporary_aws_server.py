@@ -15,12 +15,14 @@ from typing import TextIO
 from starlette.types import Receive, Scope, Send
 
 from bridge.aws.cloudhsm import CloudHsm
+from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.core.findings import allows_any_principal
 from bridge.aws.core.names import endpoint_variables
 from bridge.aws.http.server import HttpServer
 from bridge.aws.http.server_files import aws_folder
 from bridge.aws.iam.identities import FIRST_REGION
+from bridge.aws.kms.backing_hsms import BackingHsms
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.server import Interfaces, Options
 from bridge.cluster.identifiers import devices
@@ -29,10 +31,12 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report_file import observations_as_json
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import prepare_process
-from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, clusters_in, set_strictness
+from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, SERVICE, clusters_in, set_strictness
+from bridge.store.disk.private_files import make_folder, write_new
 from bridge.store.home.accepted_findings import set_accepted
 from bridge.system import real_time
 from bridge.system.files import remove_folder
+from bridge.system.path_checks import is_file
 from bridge.system.process_privacy import forget_secrets
 from bridge.testing.policy import Policy, split_options
 from bridge.testing.run_report import RunReport, observations_in
@@ -95,6 +99,7 @@ class _Server:
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
         self._number = 0
+        self._first_files = _files_of_kms(folder / "template")
         self._home, self.current = self._create_home()
         self._next = self._worker.submit(self._create_home)
         self._let_pass()
@@ -103,6 +108,10 @@ class _Server:
         self._number += 1
         home = self._folder / str(self._number)
         aws_folder(home)
+        for name, content in self._first_files.items():
+            make_folder((home / name).parent)
+            write_new(home / name, content)
+
         options = Options(
             test_credentials=True, as_aws=self._strictness, any_principal=allows_any_principal(), in_threads=True
         )
@@ -222,6 +231,16 @@ class _Server:
         self._worker.shutdown()
         for removal in self._removals:
             removal.result()
+
+
+def _files_of_kms(home: Path) -> dict[Path, bytes]:
+    """Return the files of a home with KMS's own, empty HSM. Creating that takes as long as the rest of a test."""
+    aws_folder(home)
+    BackingHsms(Homes(home)).region_hsm(FIRST_REGION).close()
+
+    files = {file.relative_to(home): file.read_bytes() for file in home.glob(f"{SERVICE}/*/**/*") if is_file(file)}
+    remove_folder(home)
+    return files
 
 
 def _user_of(plan: Plan) -> str:
