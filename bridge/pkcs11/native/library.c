@@ -30,6 +30,8 @@ typedef struct {
 static struct {
     pthread_mutex_t lock; /* guards everything that the slots' own locks do not */
     _Atomic bool open;
+    _Atomic bool may_open_again;    /* see `start_over` */
+    _Atomic size_t earlier_openers; /* those whom a later one has replaced; each may still close the library */
     _Atomic size_t slot_count;
     char home[MAX_PATH_BYTES];
     Slot slots[MAX_SLOTS];
@@ -145,7 +147,31 @@ static CK_RV set_up_slots(Place *places) {
     return rv;
 }
 
+void start_over(void) {
+    if (require_open() == CKR_OK) {
+        close_everything();
+        library.may_open_again = true;
+    }
+}
+
+bool disconnect_all(void) {
+    bool was_connected = false;
+    for (Slot *slot = library.slots; require_open() == CKR_OK && slot != library.slots + count_slots(); slot++) {
+        for (Link *link = slot->links; link != slot->links + MAX_LINKS; link++) {
+            pthread_mutex_lock(&link->lock); /* waits for another thread's call */
+            was_connected |= link->socket >= 0;
+            disconnect(link);
+            pthread_mutex_unlock(&link->lock);
+        }
+    }
+    return was_connected;
+}
+
 CK_RV open_library(void) {
+    if (atomic_exchange(&library.may_open_again, false) && require_open() == CKR_OK) {
+        close_library();
+        library.earlier_openers++;
+    }
     if (require_open() == CKR_OK) {
         return CKR_CRYPTOKI_ALREADY_INITIALIZED;
     }
@@ -170,10 +196,13 @@ CK_RV open_library(void) {
 
 CK_RV close_library(void) {
     pthread_once(&once, prepare);
-    if (!atomic_exchange(&library.open, false)) {
+    if (atomic_exchange(&library.open, false)) {
+        close_everything();
+    } else if (library.earlier_openers) {
+        library.earlier_openers--;
+    } else {
         return CKR_CRYPTOKI_NOT_INITIALIZED;
     }
-    close_everything();
     return CKR_OK;
 }
 

@@ -17,6 +17,10 @@ typedef struct {
 CK_RV open_library(void);
 CK_RV close_library(void);
 CK_RV require_open(void);
+/* Ends all sessions and the login, and lets `open_library` succeed once more. */
+void start_over(void);
+/* Ends the connections, but keeps sessions and PIN for the next ones. Returns whether there were any. */
+bool disconnect_all(void);
 CK_ULONG count_slots(void);
 CK_RV require_slot(CK_SLOT_ID slot);
 /* Returns whether the user allows what PKCS#11 specifies and AWS's library refuses. */
