@@ -47,6 +47,15 @@ def read_properties(file: Path | str | None) -> Properties:
 @lru_cache(maxsize=16)
 def _parse(file: Path, content: bytes, _folder: str) -> Properties:
     """The paths of its lines begin in the working directory, so the cache must know that too."""
+    return parse_properties(file, content)
+
+
+def parse_properties(file: Path, content: bytes) -> Properties:
+    """Return what the content of a file says.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` with the line of its first mistake.
+    """
     values: dict[str, Any] = {"lines": {}, "warnings": []}
     seen: dict[tuple[str, str], Line] = {}
     for line in lines_of(file, content):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -17,6 +17,7 @@ from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.profiles import PROFILES
 from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.engine.operations.new_keys import require_room
+from bridge.engine.state.storage import Transaction
 from bridge.production.twin_cluster import write_keys, write_production
 from bridge.properties.switches import client_switches
 from bridge.store.backup import Progress
@@ -27,7 +28,7 @@ from bridge.system import real_time
 from bridge.twin.certificates import stored_certificates
 from bridge.twin.home_files import write_home_files
 from bridge.twin.issuing import with_issued_certificates
-from bridge.twin.keys import keys_with_values
+from bridge.twin.keys import PlannedKey, keys_with_values
 from bridge.twin.plan import Plan
 from bridge.twin.summary import log_line
 
@@ -109,25 +110,16 @@ def fill(
     (first_user,) = (user.name for user in existing if user.role is Role.CRYPTO_USER)
 
     users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
-    keys = _keys(hsm, plan, first_user, progress or _logged_progress())
+    keys = new_keys(hsm, plan.keys, first_user, progress or _logged_progress())
     certified = with_issued_certificates(plan.keys, keys, plan.properties)
-    objects: list[HsmObject | Certificate] = list(keys)
-    for certificate in stored_certificates(certified, plan.hsm_type):
-        handle = hsm.next_handle()
-        objects.append(replace(certificate, handle=handle))
 
-    with hsm.transaction() as transaction:
-        require_room(keys, hsm.count, hsm.profile)
+    with put_objects(hsm, keys, stored_certificates(certified, plan.hsm_type)) as transaction:
         for user in users:
             transaction.put(user)
             actor = Actor(user.role, user.name)
             if actor not in existing:
                 opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
                 transaction.audit(Event(opcode, hsm.now_us(), user=actor))
-
-        for each in objects:
-            transaction.put(each)
-            transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
 
     # These are for the clients that bring no switches of their own.
     if plan.properties.jce:
@@ -159,14 +151,33 @@ def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Rol
     return users
 
 
-def _keys(hsm: Hsm, plan: Plan, first_user: str, progress: Progress) -> list[HsmObject]:
+def new_keys(hsm: Hsm, planned: Sequence[PlannedKey], first_user: str, progress: Progress) -> list[HsmObject]:
+    """Return planned keys with their values and handles. Those without an owner belong to ``first_user``."""
     keys = []
-    for key in keys_with_values(plan.keys, hsm.now_ms()):
+    for key in keys_with_values(planned, hsm.now_ms()):
         owner = key.owner or first_user
         handle = hsm.next_handle()
         keys.append(replace(key, handle=handle, owner=owner, shared_with=key.shared_with - {owner}))
-        progress("Making keys", len(keys), len(plan.keys))
+        progress("Making keys", len(keys), len(planned))
     return keys
+
+
+@contextmanager
+def put_objects(hsm: Hsm, keys: Sequence[HsmObject], certificates: Sequence[Certificate]) -> Iterator[Transaction]:
+    """Store new keys and certificates in one transaction, after what the block puts into it.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` if the keys do not fit.
+    """
+    with_handles = [replace(each, handle=hsm.next_handle()) for each in certificates]
+    objects: list[HsmObject | Certificate] = [*keys, *with_handles]
+    with hsm.transaction() as transaction:
+        require_room(keys, hsm.count, hsm.profile)
+        yield transaction
+
+        for each in objects:
+            transaction.put(each)
+            transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
 
 
 def _logged_progress() -> Progress:
