@@ -25,5 +25,5 @@ class Cluster(HsmGroup):
             rules = replace(rules, as_aws=rules.as_aws.or_stricter(home_strictness(self.home)))
 
         state = state or SessionState(self.presence)
-        self._session_checkpoints.add(state)
+        self.session_checkpoints.add(state)
         return ClusterSession(self, rules, state)

@@ -125,14 +125,16 @@ class Clusters:
         """
         self._default = cluster.home
         self._beside = beside or cluster.home
-        self._homes: dict[str, Path] | None = None
-        if homes is not None:
-            self._homes = {name: Path(folder).absolute() for name, folder in homes.items()}
+        self.name_homes(homes)
 
         self._open = {cluster.home.resolve(): _OpenCluster(cluster)}
         self._locks: dict[Path, threading.Lock] = {}
         self._removing = threading.Lock()
         self._passphrase = passphrase
+
+    def name_homes(self, homes: Mapping[str, Path | str] | None) -> None:
+        """Replace the further clusters, for the sessions that are opened from now on."""
+        self._homes = None if homes is None else {name: Path(folder).absolute() for name, folder in homes.items()}
 
     def find(self, identifier: str | None) -> Cluster:
         """Return a cluster, or for None the default one.

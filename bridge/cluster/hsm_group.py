@@ -67,7 +67,7 @@ class HsmGroup(Locking):
         self.presence = HomePresence(home)
         self.observations = StoredCounts(home)
         self._programs = Programs()
-        self._session_checkpoints = SessionCheckpoints()
+        self.session_checkpoints = SessionCheckpoints()
 
         self._hsms: dict[Path, Hsm] = {}
         self._warnings: set[str] = set()
@@ -142,7 +142,7 @@ class HsmGroup(Locking):
             raise tampering_error(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
 
         hsm.notify = self.invalidate
-        hsm.follow_checkpoints = self._session_checkpoints.follow
+        hsm.follow_checkpoints = self.session_checkpoints.follow
         hsm.follow_checkpoints(hsm.checkpoints)
         hsm.observations = self.observations
         hsm.programs = self._programs

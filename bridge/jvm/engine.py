@@ -14,10 +14,10 @@ from typing import Any
 import jpype
 from jpype import JImplements
 
-from bridge.cluster import Clusters
+from bridge.cluster import Cluster, Clusters
 from bridge.contract.protocol_frames import LENGTH_BYTES, decode_request
 from bridge.contract.request_dispatch import RULES, RequestContext, execute, refusal, session_rules
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import strictness_from_env
@@ -125,15 +125,11 @@ class JPypeHost:
     @java_method
     def open(self, cluster: Any, requested: Any) -> int:
         """Open a session and return its number."""
-        identifier = None if cluster is None else str(cluster)
         number = next(self._numbers)
-        self._open_session(number, identifier, requested)
+        self._sessions[number] = self._new_context(number, None if cluster is None else str(cluster), requested)
         return number
 
-    def _open_session(self, number: int, identifier: str | None, requested: Any) -> None:
-        self._sessions[number] = self._new_context(identifier, requested)
-
-    def _new_context(self, identifier: str | None, requested: Any) -> RequestContext:
+    def _new_context(self, number: int, identifier: str | None, requested: Any) -> RequestContext:
         found = self._clusters.find(identifier)
         options = {name: kind(requested[name]) for name, kind in RULES.items() if name in requested}
 
@@ -144,7 +140,10 @@ class JPypeHost:
         repeats = "repeats" not in requested or bool(requested["repeats"])
         rules = session_rules({**options, **self._rules}, repeats=repeats)
 
-        return RequestContext(found.open_session(rules), os.fspath(found.home))
+        return RequestContext(self._open_session(number, found, rules), os.fspath(found.home))
+
+    def _open_session(self, number: int, cluster: Cluster, rules: SessionRules) -> Session:
+        return cluster.open_session(rules)
 
     @java_method
     def ask(self, session: Any, request: Any) -> bytes:

@@ -137,16 +137,15 @@ class Snapshot(NamedTuple):
     requests: Mapping[str, Requests]
 
 
-def read_traffic(path: Path) -> int:
-    """Return :meth:`Counters.traffic` of a daemon. It includes each request that a client has an answer to.
+def read_scalars(path: Path) -> Sequence[int]:
+    """Return a daemon's numbers by :class:`Scalar`. They include each request that a client has an answer to.
 
     Raises:
         OSError: if the file cannot be read.
     """
     with path.open("rb", buffering=0) as file:
         file.seek(_HEADER_BYTES)
-        scalars = memoryview(file.read(_WORD_BYTES * len(Scalar))).cast("Q")
-    return scalars[_BYTES_IN] + scalars[_BYTES_OUT]
+        return memoryview(file.read(_WORD_BYTES * len(Scalar))).cast("Q")
 
 
 def read(path: Path) -> Snapshot:

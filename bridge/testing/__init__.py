@@ -1,1 +1,1 @@
-"""A fresh HSM for each test, from pytest and from Java's test frameworks."""
+# A fresh HSM for each test, from pytest and from Java's test frameworks.

@@ -17,7 +17,6 @@ from bridge.engine.state.membership import Membership, Power
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import AS_AWS
-from bridge.store.formats.records import object_name
 from bridge.store.home.hsms import hsm_folders, keep_files, remove_files
 from bridge.store.home.opening import read_master_key
 from bridge.store.home.presence import revoke_logins
@@ -46,8 +45,9 @@ class Checkpoints:
     and faults on every HSM, and brings back the same HSMs. Keys keep their handles, and no handle is used again.
     The logins of the users that it removes end, and no restore brings them back.
 
-    These stay as they are: other logins, the audit log, the counts for the report, the configuration files of clients,
-    and the records of AWS's API. A session gets its session keys back only if their owner is logged in to it.
+    These stay as they are: other logins, the counts for the report, the configuration files of clients, the records of
+    AWS's API, and the audit log, except for :meth:`rewind`. A session gets its session keys back only if their owner is
+    logged in to it.
 
     All methods raise as :func:`bridge.store.open_home`.
     """
@@ -100,6 +100,26 @@ class Checkpoints:
             self._checkpoints.pop()
         return removed
 
+    def rewind(self, *, has_sessions: bool) -> set[int]:
+        """Return to the last checkpoint that was saved, and keep it. Unlike :meth:`restore`, shorten the audit logs.
+
+        Args:
+            has_sessions: whether a session may have session keys. Telling it makes every program read the HSMs again.
+
+        Returns:
+            The persistent keys that this removes.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if the files of one of its HSMs are gone.
+        """
+        with self._locked():
+            for hsm, snapshot in self._hsms_of(self._checkpoints[-1]):
+                hsm.rewind_audit(snapshot)
+            removed = self._return_to(self._checkpoints[-1])
+            if has_sessions:
+                self._announce([*self._levels[:-1], Level(self._next_revision())])
+        return removed
+
     def reset(self) -> None:
         """Return to the state at construction. The checkpoints stay, so that a later restore undoes this too.
 
@@ -110,10 +130,6 @@ class Checkpoints:
             self._return_to(self._checkpoints[0])
             *earlier, last = self._levels
             self._announce([*earlier, last._replace(resets=last.resets + 1)])
-
-    def began_with(self, handle: int) -> bool:
-        """Return whether the state at construction has a key."""
-        return any(object_name(handle) in hsm.rows for hsm in self._checkpoints[0].hsms.values())
 
     def close(self) -> None:
         """Forget the checkpoints, and leave the cluster as it is. Closing twice is harmless."""
@@ -143,14 +159,16 @@ class Checkpoints:
     def _needed_folders(self) -> set[Path]:
         return {folder for checkpoint in self._checkpoints for folder in checkpoint.hsms}
 
-    def _return_to(self, checkpoint: Checkpoint) -> set[int]:
+    def _hsms_of(self, checkpoint: Checkpoint) -> list[tuple[Snapshots, Snapshot]]:
         if deleted := checkpoint.hsms.keys() - self._hsms.keys():
             folder = deleted.pop()
             raise HsmError(ReturnCode.DEVICE_REMOVED, f"The HSM in {folder} cannot come back: its files were deleted.")
+        return [(self._hsms[folder], snapshot) for folder, snapshot in checkpoint.hsms.items()]
 
+    def _return_to(self, checkpoint: Checkpoint) -> set[int]:
         removed = set[int]()
-        for folder, snapshot in checkpoint.hsms.items():
-            removed |= self._hsms[folder].rewind(snapshot)
+        for hsm, snapshot in self._hsms_of(checkpoint):
+            removed |= hsm.rewind(snapshot)
         self._restore_memberships(checkpoint)
         self._write_files(checkpoint.files)
         users = {user for folder in checkpoint.hsms for user in self._hsms[folder].users}

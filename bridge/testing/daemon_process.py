@@ -1,240 +1,154 @@
-"""A process that serves one HSM after another, at one address and with one certificate.
+"""A process that runs the daemons of tests' HSMs, and functions that the tests' patches must not reach.
 
 A process that runs tests cannot serve itself: a PKCS#11 library may keep the GIL while it waits for an answer.
-Requests and answers are lines of JSON on the standard streams.
+Calls and their results are pickled, and pass through the standard streams, which no other process can reach.
 """
 
 from __future__ import annotations
 
-import itertools
-import json
+import copyreg
 import os
-import select
 import signal
-import socket
 import subprocess
 import sys
 import threading
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from queue import SimpleQueue
-from typing import Any
+from pickle import UnpicklingError, dumps, load
+from types import MappingProxyType
+from typing import Any, cast, override
 
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.runtime import own_command
-from bridge.server.listeners import Address, tcp_listener
-from bridge.server.threaded_daemon import ThreadedDaemon, prepare_process
-from bridge.store.disk.layout import CUSTOMER_CA
-from bridge.store.disk.private_files import make_folder, write_new
-from bridge.store.disk.throwaway import is_abandoned
-from bridge.system.closing import close_on_error
-from bridge.system.path_checks import exists
 from bridge.system.process_privacy import forget_secrets, hide_variables
-from bridge.system.sockets import wakeup_pair
 from bridge.system.working_directory import working_directory
-from bridge.testing.network_access import CERTIFICATES, HOST, Endpoint, require_certificates, serve_in_threads
+from bridge.testing.patches import unpatched_call
 from bridge.text import setting
 
-_CHECK_SECONDS = 1.0
 
+class DaemonProcess(Locking):
+    """It starts with the first call, and ends when it is closed, or with this process. A fork gets its own."""
 
-class DaemonProcess:
-    """It ends when it is closed, or soon after this process. A fork of this process may use it too.
-
-    Attributes:
-        endpoint: reaches whichever HSM is served. Its CA lies in the process's folder.
-    """
-
-    def __init__(self, folder: Path) -> None:
-        """Start it in a temporary folder, without an HSM. It gets the present variables and working directory.
-
-        Raises:
-            HsmError: ``FUNCTION_FAILED`` if it does not start.
-        """
-        self.endpoint = Endpoint(HOST, 0, folder / CERTIFICATES / CUSTOMER_CA)
-        self._folder = folder
+    def __init__(self) -> None:
+        """It gets the variables and the working directory of this moment."""
         self._variables = dict(os.environ)
         self._working_directory = working_directory()
-        self._child = self._start()
-        with close_on_error(self):
-            self._exchange("", at_once=False)
+        self._child: subprocess.Popen[bytes] | None = None
+        renew_locks_in_forks(self)
 
+    @override
+    def renew_locks(self) -> None:
+        self._lock = threading.Lock()
+        self.close()  # in a fork, this only closes the pipes
+
+    def call[*A, T](self, function: Callable[[*A], T], *arguments: *A) -> T:
+        """Run a function of a module there, and return its result or raise its error.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if the process has ended. The next call starts another.
+        """
+        __tracebackhide__ = True  # --showlocals would print passwords
+        request = dumps((function, arguments))
+        with self._lock:
+            child = self._child = self._child or self._start()
+            assert child.stdin and child.stdout  # noqa: S101, PT018 - for mypy
+            try:
+                child.stdin.write(request)
+                child.stdin.flush()
+                result, error = load(child.stdout)  # noqa: S301 - only our own child writes this
+            except OSError, EOFError, UnpicklingError:
+                self.close()
+                message = "The process that serves the tests' HSMs has ended, and its session keys with it. Try again."
+                raise HsmError(ReturnCode.DEVICE_REMOVED, message) from None
+            except BaseException:  # such as a test's time limit; the late answer would be taken for the next one
+                self.close()
+                raise
+
+        if error is not None:
+            raise error
+        return cast(T, result)
+
+    def tell[*A](self, function: Callable[[*A], object], *arguments: *A) -> None:
+        """Call a function only if the process runs. A test may have killed all its children."""
+        if self._child is not None:
+            with suppress(HsmError):
+                self.call(function, *arguments)
+
+    @unpatched_call
     def _start(self) -> subprocess.Popen[bytes]:
         # Not a fork of this process, which may host a JVM.
         return subprocess.Popen(
-            [*own_command(__name__), str(self._folder), str(self.endpoint.port)],
+            own_command(__name__),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
             env=self._variables,
             cwd=self._working_directory or None,
         )
 
-    def switch_to(self, home: Path | None) -> None:
-        """End the connections to the present HSM. The daemon of the next one starts with its first connection."""
-        self._ask(str(home or ""))
-
-    def serve(self, home: Path) -> Endpoint:
-        """Start the daemon of an HSM now, in the place of any other, and return an endpoint with the CA in its home.
+    def serve(self, home: Path, port: int = 0) -> None:
+        """Start the daemon of an HSM in the place of any other; at a new port, if another program has taken this one.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the daemon does not start.
         """
-        answer = self._ask(str(home), at_once=True)
-        if "error" in answer:
-            raise HsmError(
-                ReturnCode.FUNCTION_FAILED, f"The daemon for the HSM in {home} did not start. {answer['error']}"
-            )
-        return self.endpoint._replace(ca_file=home / CERTIFICATES / CUSTOMER_CA)
-
-    def _ask(self, home: str, *, at_once: bool = False) -> Any:
-        """Start the process again if it has ended: a test may kill all its children."""
-        with suppress(HsmError):
-            return self._exchange(home, at_once=at_once)
-
-        self.close()
-        self._child = self._start()
-        return self._exchange(home, at_once=at_once)
-
-    def _exchange(self, home: str, *, at_once: bool) -> Any:
-        assert self._child.stdin and self._child.stdout  # noqa: S101, PT018 - for mypy
-        # A time limit may have ended a test that was waiting for an answer, so each has a number.
-        number = os.urandom(8).hex()
-        request = {"number": number, "home": home, "at_once": at_once, "clusters": setting(VARIABLE)}
-        with suppress(OSError):  # it has ended, and its output says why
-            os.write(self._child.stdin.fileno(), f"{json.dumps(request)}\n".encode())
-
-        output = ""
-        for line in self._child.stdout:
-            if number.encode() in line:
-                answer = json.loads(line)
-                self.endpoint = self.endpoint._replace(port=answer["port"])
-                return answer
-            output += line.decode(errors="replace")
-        raise HsmError(ReturnCode.FUNCTION_FAILED, f"The process that serves the tests' HSMs has ended. {output}")
+        try:
+            self.call(_serve, home, port, setting(VARIABLE))
+        except (HsmError, OSError) as error:
+            message = f"The daemon for the HSM in {home} did not start. {error}"
+            raise HsmError(ReturnCode.FUNCTION_FAILED, message) from None
 
     def close(self) -> None:
         """End the process."""
-        with self._child:
-            self._child.kill()
+        child = self._child
+        self._child = None
+        if child is not None:
+            with suppress(OSError), child:  # a request may wait in the pipe's buffer
+                child.kill()
 
 
-class _Server:
-    """The other side of :class:`DaemonProcess`. The port refuses connections once its HSM's daemon has ended."""
+def _serve(home: Path, port: int, clusters: str) -> None:
+    from bridge.server.threaded_daemon import prepare_process
+    from bridge.testing.network_access import serve_in_threads
 
-    def __init__(self, folder: Path, port: int) -> None:
-        self._folder = folder
-        self._port = port
-        self._listener = self._listen()
-        self._home: Path | None = None
-        self._daemon: ThreadedDaemon | None = None
-        self._may_start = False  # only once for an HSM: a test may stop its daemon on purpose
-        require_certificates(folder)
-
-    def _listen(self) -> socket.socket:
-        try:
-            listener = tcp_listener(Address(HOST, self._port))
-        except HsmError:  # another program has taken the port, so only new clients can be served
-            listener = tcp_listener(Address(HOST, 0))
-        self._port = listener.getsockname()[1]
-        return listener
-
-    def run(self, bell: socket.socket, requests: SimpleQueue[str]) -> None:
-        """Serve until a request is empty, or the tests have ended. The bell has a byte for each request."""
-        while True:
-            waiting = [bell, self._listener] if self._may_start else [bell]
-            ready, _, _ = select.select(waiting, [], [], _CHECK_SECONDS)
-
-            if bell in ready:
-                bell.recv(1)
-                if not (line := requests.get()):
-                    return
-                print(f"\n{json.dumps(self._answer(json.loads(line)))}", flush=True)
-            elif ready:
-                with suppress(HsmError, OSError):  # the client sees its connection end
-                    self._start_daemon()
-            elif is_abandoned(self._folder) or not exists(self._folder):
-                return  # a fork of the tests' process has kept the input open
-
-    def _answer(self, request: Any) -> dict[str, object]:
-        os.environ[VARIABLE] = request["clusters"]
-        home = Path(request["home"]) if request["home"] else None
-
-        answer = {"number": request["number"]}
-        try:
-            if home != self._home:
-                self._switch_to(home)
-            if request["at_once"] and self._may_start:
-                self._start_daemon()
-        except (HsmError, OSError) as error:
-            answer["error"] = str(error)
-        return {**answer, "port": self._port}
-
-    def _switch_to(self, home: Path | None) -> None:
-        if not self._may_start:
-            self._take_port_back()
-        self._home = home
-        self._may_start = True
-
-    def _take_port_back(self) -> None:
-        """End the daemon, which closes its listener; a copy keeps the port from other programs meanwhile."""
-        copy = None
-        with suppress(OSError):  # it is closed already
-            copy = self._listener.dup()
-
-        if self._daemon is not None:
-            self._daemon.close()
-            self._daemon = None
-        self._listener.close()
-        self._listener = copy or self._listen()
-
-    def _start_daemon(self) -> None:
-        self._may_start = False
-        if self._home is None:
-            self._listener.close()
-            return
-
-        with close_on_error(self._listener):
-            if exists(self._home):  # a test may have closed its HSM
-                _copy_files(self._folder / CERTIFICATES, self._home / CERTIFICATES)
-            self._daemon = serve_in_threads(self._home, self._listener)
+    prepare_process()
+    os.environ[VARIABLE] = clusters
+    with suppress(HsmError):
+        serve_in_threads(home, port)
+        return
+    serve_in_threads(home)
 
 
-def _copy_files(source: Path, target: Path) -> None:
-    """Unlike ``shutil``, keep the key private on Windows too."""
-    make_folder(target)
-    for file in source.iterdir():
-        if not exists(target / file.name):
-            write_new(target / file.name, file.read_bytes())
+def _as_dictionary(attributes: MappingProxyType[object, object]) -> Any:
+    return dict, (dict(attributes),)
 
 
-def _read_in_thread(button: socket.socket, requests: SimpleQueue[str]) -> None:
-    """Pass each line of the input on, and then an empty one: on Windows, ``select`` cannot wait for a pipe."""
-    # Under another descriptor, so that no library that looks at standard input waits for this read.
-    lines = os.fdopen(os.dup(sys.stdin.fileno()), encoding="ascii")
-    os.dup2(os.open(os.devnull, os.O_RDONLY), sys.stdin.fileno())
-
-    def read() -> None:
-        for line in itertools.chain(lines, [""]):
-            requests.put(line)
-            button.send(b".")
-
-    threading.Thread(target=read, daemon=True).start()
-
-
-def _main(folder: Path, port: int) -> None:
+def _main() -> None:
     hide_variables()
     forget_secrets()
-    prepare_process()
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is for the tests, or their debugger
 
-    bell, button = wakeup_pair()
-    requests = SimpleQueue[str]()
-    _read_in_thread(button, requests)
-    _Server(folder, port).run(bell, requests)
-    os._exit(0)  # a usual exit may wait for the thread that reads
+    copyreg.pickle(MappingProxyType, _as_dictionary)
+
+    # Under other descriptors, so that no library waits for standard input, or prints into an answer.
+    requests = os.fdopen(os.dup(sys.stdin.fileno()), "rb")
+    answers = os.fdopen(os.dup(sys.stdout.fileno()), "wb")
+    os.dup2(os.open(os.devnull, os.O_RDONLY), sys.stdin.fileno())
+    os.dup2(sys.stderr.fileno(), sys.stdout.fileno())
+
+    with suppress(EOFError, OSError):  # the tests have ended
+        while True:
+            function, arguments = load(requests)  # noqa: S301 - only our own parent writes this
+            try:
+                answer = dumps((function(*arguments), None))
+            except Exception as error:
+                answer = dumps((None, error))
+            answers.write(answer)
+            answers.flush()
+    os._exit(0)  # a usual exit may wait for a daemon's threads
 
 
 if __name__ == "__main__":
-    _main(Path(sys.argv[1]), int(sys.argv[2]))
+    _main()

@@ -1,4 +1,4 @@
-"""The options of a test's HSM. Each is also an option, an ini setting and a marker's argument of pytest."""
+# The options of a test's HSM. Each is also an option, an ini setting and a marker's argument of pytest.
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -22,3 +22,19 @@ HELP = {name: hint.__metadata__[0] for name, hint in Shape.__annotations__.items
 
 POLICY = ("fail_on", "accept", "expect")
 """The further options, which say what fails a test."""
+
+OPTIONS = {
+    **HELP,
+    "classpath": "a folder, a jar or FOLDER/* with your classes, for cloudhsm_provider; may be repeated",
+    "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
+    "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
+    "fail_on": "may-fail, the default: each finding fails its test; fails: only what AWS refuses; never: none",
+    "accept": (
+        "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated. "
+        "xfail accepts no finding"
+    ),
+    "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
+}
+"""All settings of the pytest plugin, with their help."""
+
+FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})

@@ -8,8 +8,7 @@ from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, ExitStack, closing
 from functools import cached_property
 from pathlib import Path
-from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Unpack, override
+from typing import TYPE_CHECKING, Any, Unpack
 
 from bridge.client.machine_files import LIBRARY, Files
 from bridge.cluster import Cluster
@@ -18,12 +17,12 @@ from bridge.engine import Role, Session
 from bridge.engine.findings.observations import Observation
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.production.declarations import Reasons
-from bridge.production.report_file import JsonObservations, observations_as_json
 from bridge.properties.reading import read_properties
 from bridge.store.home.accepted_findings import set_accepted
 from bridge.system.files import make_private_folder
 from bridge.testing.checks import Check, report_at_close, require_passable
 from bridge.testing.client_files import ClientFiles
+from bridge.testing.daemon_process import DaemonProcess
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
 from bridge.testing.key_operations import KeyOperations
@@ -41,7 +40,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of ``admin_user``.
     ``checkpoints`` go back to other states than the first. ``twin_summary`` has the lines that say what was understood
-    of a twin's files.
+    of a twin's files. ``parts`` has what ends with the HSM.
     """
 
     admin_user = FIRST_ADMIN
@@ -51,9 +50,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         folder: Path | None = None,
         users: Mapping[str, str] | None = None,
         *,
-        default_password: str = "",
         admin_password: str = "",
-        skipped_handles: int = 0,
         fail_on: str | None = None,
         accept: Reasons | None = None,
         expect: Reasons | None = None,
@@ -63,9 +60,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
         Args:
             users: crypto users with their passwords, after those of the properties; the first one becomes ``user``.
-            default_password: of the crypto users that have no other; by default a random one.
             admin_password: by default a random one.
-            skipped_handles: how many handles no new key gets.
             fail_on, accept, expect: override the lines of the properties, for :meth:`close`.
 
         Raises:
@@ -78,35 +73,32 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         require_passable(self.policy.declarations.accepted, self.strictness)
 
         users = {**self.properties.logins, **(users or {})}
-        password = default_password or secrets.token_hex(12)
+        password = secrets.token_hex(12)
         self.password = next(iter(users.values()), password)
         self.admin_password = admin_password or secrets.token_hex(12)
-        self._open = ExitStack()
+        self.parts = ExitStack()
         self._is_closed = False
 
         try:
             # The home has no neighbours, which would open its database when they look for clones.
-            parent = self._open.enter_context(closing(TemporaryFolder(folder))).path
+            parent = self.parts.enter_context(closing(TemporaryFolder(folder))).path
             self.home = parent / parent.name
             make_private_folder(self.home)
 
-            filled = fill_home(self.home, shape, self.admin_password, password, users, skipped_handles)
+            filled = fill_home(self.home, shape, self.admin_password, password, users)
             self.user = filled.user
             self.twin_summary = filled.twin_summary
-            self.checkpoints = self._open.enter_context(closing(filled.checkpoints))
+            self.checkpoints = self.parts.enter_context(closing(filled.checkpoints))
             self._operations = KeyOperations(self.home)
             set_accepted(self.home, self.policy.declarations.accepted)
         except BaseException:
-            self._open.close()
+            self.parts.close()
             raise
 
     @cached_property
     def session(self) -> Session:
         """A session of the crypto user, for tests in Python."""
-        return self._new_session()
-
-    def _new_session(self) -> Session:
-        cluster = self._open.enter_context(closing(Cluster(self.home)))
+        cluster = self.parts.enter_context(closing(Cluster(self.home)))
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, self.user, self.password.encode())
         return session
@@ -137,10 +129,16 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     @cached_property
     def _endpoint(self) -> Endpoint:
-        from bridge.testing.daemon_process import DaemonProcess
+        return self._serve(0)
+
+    def _serve(self, port: int) -> Endpoint:
         from bridge.testing.network_access import open_endpoint
 
-        return open_endpoint(self.home, lambda home: self._open.enter_context(closing(DaemonProcess(home))).serve(home))
+        return open_endpoint(self.home, lambda home: self._process.serve(home, port), port)
+
+    @cached_property
+    def _process(self) -> DaemonProcess:
+        return self.parts.enter_context(closing(DaemonProcess()))
 
     @property
     def pkcs11_library(self) -> Path:
@@ -160,7 +158,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     @cached_property
     def _client(self) -> ClientFiles:
-        return self._open.enter_context(closing(ClientFiles(self.home, lambda: self._endpoint)))
+        return self.parts.enter_context(closing(ClientFiles(self.home, lambda: self._endpoint)))
 
     def reset(self) -> None:
         """Make the HSM as it was when it was new. Sessions stay logged in; see :class:`Checkpoints` for details."""
@@ -191,7 +189,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     def remove(self) -> None:
         """Remove the HSM and stop its daemon, if a program started one. The caller has judged it."""
-        self._open.close()
+        self.parts.close()
 
     def close(self) -> None:
         """Remove the HSM, and then judge what programs have done with it. Closing twice is harmless.
@@ -202,7 +200,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         self._close(None)
 
     def _close(self, thrown: BaseException | None) -> None:
-        with self._open:
+        with self.parts:
             observations = Counter[Observation]() if self._is_closed else observations_in(self.home)
             self._is_closed = True
 
@@ -211,24 +209,3 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     def __exit__(self, _kind: object, thrown: BaseException | None, _traceback: object) -> None:
         self._close(thrown)
-
-
-class JudgedHsm(TemporaryHsm):
-    """An HSM whose observations outlast it, because a test may close it before its findings are judged."""
-
-    _at_close: Mapping[Observation, int] = MappingProxyType({})
-
-    def observations(self) -> Counter[Observation]:
-        """Return what programs have done, also after :meth:`close`."""
-        return Counter(self._at_close) + observations_in(self.home)
-
-    def uses(self) -> JsonObservations:
-        """Return the same as the report's JSON has it."""
-        return observations_as_json(self.observations())
-
-    @override
-    def close(self) -> None:
-        try:
-            self._at_close = self.observations()
-        finally:
-            self.remove()

@@ -7,9 +7,7 @@ for the address: only then is the certificate made.
 from __future__ import annotations
 
 import json
-import socket
 from collections.abc import Callable
-from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -39,33 +37,32 @@ class Endpoint(NamedTuple):
     ca_file: Path
 
 
-def serve_in_threads(home: Path, listener: socket.socket | None = None) -> ThreadedDaemon:
+def serve_in_threads(home: Path, port: int = 0) -> ThreadedDaemon:
     """Serve an HSM from this process, in the place of any other daemon; by default at a new port.
-
-    The daemon closes a given ``listener`` when it ends.
 
     Raises:
         HsmError, OSError: if the daemon does not start.
     """
     stop(home)
     make_folder(home / CERTIFICATES)
-    service = Service(identity=CERTIFICATES, on_demand=True, interfaces={"pkcs11": INTERFACE})
-    if listener is None:
-        return ThreadedDaemon(home, replace(service, listen=[Address(HOST, 0)]))
-    return ThreadedDaemon(home, service, inherited=[listener])
+    service = Service([Address(HOST, port)], CERTIFICATES, on_demand=True, interfaces={"pkcs11": INTERFACE})
+    return ThreadedDaemon(home, service)
 
 
-def open_endpoint(home: Path, serve: Callable[[Path], object]) -> Endpoint:
-    """Let clients connect to an HSM. ``serve`` replaces a daemon without a port, whose session keys are lost.
+def open_endpoint(home: Path, serve: Callable[[Path], object], port: int = 0) -> Endpoint:
+    """Let clients connect to an HSM. ``serve`` replaces a daemon without that port, whose session keys are lost.
+
+    Args:
+        port: 0 for any.
 
     Raises:
         HsmError: as ``serve``.
         OSError: if the home cannot be written.
     """
-    if not (is_served(home) and _addresses(home)):
+    if not (is_served(home) and any(port in (0, each.port) for each in _addresses(home)[:1])):
         serve(home)
 
-    require_certificates(home)
+    _require_certificates(home)
     return Endpoint(*_addresses(home)[0], home / CERTIFICATES / CUSTOMER_CA)
 
 
@@ -77,13 +74,9 @@ def _addresses(home: Path) -> list[Address]:
     return [parse_address(text) for text in record["listen"]]
 
 
-def require_certificates(parent: Path) -> None:
-    """Write a new CA and a daemon's certificate into the subfolder :data:`CERTIFICATES`, unless it has them.
-
-    Raises:
-        OSError: if it cannot be written.
-    """
-    folder = parent / CERTIFICATES
+def _require_certificates(home: Path) -> None:
+    """Write a new CA and a daemon's certificate, unless the home has them."""
+    folder = home / CERTIFICATES
     if exists(folder / CUSTOMER_CA):
         return
 

@@ -1,55 +1,94 @@
-"""Keep what a test has patched away from hsmbridge, which runs in the same process.
+"""Keep what a test has patched away from the parts of hsmbridge that run in the same process.
 
-The pytest plugin imports this before any test. The clock needs nothing here; see :mod:`bridge.system.real_time`.
+The pytest plugin imports this before any test, and so knows the libraries as they were. While hsmbridge works, the
+modules and classes that it imports have their original members again. The clock needs nothing here; see
+:mod:`bridge.system.real_time`.
 """
 
 from __future__ import annotations
 
 import builtins
-import datetime
 import functools
-import logging
-import os
-import random
-import secrets
-import socket
-import subprocess
 import sys
 import threading
-from collections.abc import Callable, Generator, Iterator
-from contextlib import ExitStack, contextmanager
-from pathlib import Path
+from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from importlib.machinery import SourceFileLoader
+from itertools import compress
+from operator import call, itemgetter, ne
+from types import CodeType, ModuleType
 from typing import Any
 
-# What tests often replace, and hsmbridge needs. Some patches would even outlast their test: in the keys that later
-# tests share, or in a module that is imported meanwhile, as ssl derives a class from that of socket.
-_WATCHED = (
-    (builtins, "open"),
-    (datetime, "date"),
-    (datetime, "datetime"),
-    (logging, "getLogger"),
-    (os, "urandom"),
-    (os.path, "exists"),
-    (Path, "exists"),
-    (Path, "open"),
-    (Path, "read_bytes"),
-    (Path, "read_text"),
-    (random, "_urandom"),
-    (secrets, "choice"),
-    (secrets, "randbits"),
-    (secrets, "token_bytes"),
-    (secrets, "token_hex"),
-    (socket, "socket"),
-    (subprocess, "Popen"),
-)
-_OWNERS, _NAMES = zip(*_WATCHED, strict=True)
+_LIBRARIES = sys.stdlib_module_names | {"cryptography", "Cryptodome", "msgpack"}
+_MISSING = object()
+
+_originals: dict[int, tuple[object, dict[str, object]]] = {}  # a module or a class with its members, by its id
+_modules: set[str] = set()  # those that have been looked at
+_is_lifted = threading.Lock()  # only the test's thread takes it
+
+not_lifted: set[str] = set()
+"""The patches that were in effect while another thread than the test's used the HSM."""
 
 
-def _present_values() -> list[object]:
-    return list(map(getattr, _OWNERS, _NAMES, strict=True))
+def remember(names: Iterable[str]) -> None:
+    """Take the members of these modules, and of their classes, for the originals. No test may have patched them."""
+    for name in set(names) - _modules:
+        _modules.add(name)
+        if name.partition(".")[0] in _LIBRARIES and isinstance(module := sys.modules.get(name), ModuleType):
+            for owner in (module, *(each for each in vars(module).values() if isinstance(each, type))):
+                _originals.setdefault(id(owner), (owner, dict(vars(owner))))
+    _watch.cache_clear()
 
 
-_ORIGINALS = _present_values()
+class _Watch:
+    """The members of libraries that hsmbridge may use. Comparing all of a module would slow each signature down."""
+
+    def __init__(self) -> None:
+        own = {name: module for name, module in list(sys.modules.items()) if name.startswith("bridge.")}
+        names = set[str]().union(*map(_names_in_module, own))
+        imported = {
+            id(each): each for module in own.values() for each in vars(module).values() if id(each) in _originals
+        }
+        owners = [(owner, _replaceable(owner, names)) for owner in (builtins, *imported.values())]
+        self._owners = [(owner, members) for owner, members in owners if members]
+
+        self._namespaces = [vars(owner) for owner, _ in self._owners]
+        self._getters = [itemgetter(*members) for _, members in self._owners]
+        self._values = [getter(members) for getter, (_, members) in zip(self._getters, self._owners, strict=True)]
+
+    def patches(self) -> list[tuple[Any, str, object]]:
+        """Return the owner, the name and the original of each member that is replaced or deleted."""
+        changed = self._owners
+        with suppress(KeyError):
+            # This runs for each call of the provider, so the loops are Python's own.
+            present = map(call, self._getters, self._namespaces, strict=True)
+            changed = list(compress(changed, map(ne, present, self._values, strict=True)))
+        return [
+            (owner, name, original)
+            for owner, members in changed
+            for name, original in members.items()
+            if vars(owner).get(name) is not original
+        ]
+
+
+_watch = functools.cache(_Watch)
+
+
+@functools.cache
+def _names_in_module(name: str) -> set[str]:
+    code = SourceFileLoader(name, sys.modules[name].__file__ or "").get_code(name)
+    return _names_in(code) if code else set()
+
+
+def _names_in(code: CodeType) -> set[str]:
+    return set(code.co_names).union(*(_names_in(each) for each in code.co_consts if isinstance(each, CodeType)))
+
+
+def _replaceable(owner: object, names: set[str]) -> dict[str, object]:
+    """Return functions, classes and texts. Other members are a module's own state, such as ``sys.stdout``."""
+    _, members = _originals[id(owner)]
+    public = {name: members[name] for name in names & members.keys() if not name.startswith("_")}
+    return {name: value for name, value in public.items() if callable(value) or isinstance(value, str | classmethod)}
 
 
 def _active_pyfakefs() -> Any:
@@ -80,36 +119,49 @@ def require_real_files(work: str) -> None:
 def unpatched() -> Iterator[None]:
     """Lift the patches for a block, and pause pyfakefs.
 
-    That holds for the whole process, so only the thread of the test may do it.
+    That holds for the whole process, so only the thread of the test may do it. Others add to :data:`not_lifted`.
 
     Raises:
         HsmError: in another thread, as :func:`require_real_files`.
     """
     if threading.get_ident() != threading.main_thread().ident:
         require_real_files("other threads than the test's")
+        not_lifted.update(f"{owner.__name__}.{name}" for owner, name, _ in _watch().patches())
         yield
         return
 
-    with ExitStack() as patches:
+    if _is_lifted.locked():
+        yield
+        return
+
+    with _is_lifted, ExitStack() as patches:
         if pyfakefs := _active_pyfakefs():
             pyfakefs.pause()
             patches.callback(pyfakefs.resume)
 
-        for owner, name, present, original in zip(_OWNERS, _NAMES, _present_values(), _ORIGINALS, strict=True):
-            if present is not original:
-                setattr(owner, name, original)
-                patches.callback(setattr, owner, name, present)
+        for owner, name, original in _watch().patches():
+            patches.callback(_put, owner, name, vars(owner).get(name, _MISSING))
+            _put(owner, name, original)
+
+        known = len(sys.modules)
         yield
+        if len(sys.modules) > known:
+            remember(list(sys.modules)[known:])
+
+
+def _put(owner: object, name: str, value: object) -> None:
+    if value is _MISSING:
+        delattr(owner, name)
+    else:
+        setattr(owner, name, value)
 
 
 def unpatched_call[**P, T](function: Callable[P, T]) -> Callable[P, T]:
-    """Run each call of a function in :func:`unpatched`. Without a patch, this takes about a microsecond."""
+    """Run each call of a function in :func:`unpatched`."""
 
     @functools.wraps(function)
     def call(*arguments: P.args, **keywords: P.kwargs) -> T:
         __tracebackhide__ = True  # --showlocals would print passwords
-        if _present_values() == _ORIGINALS and _active_pyfakefs() is None:
-            return function(*arguments, **keywords)
         with unpatched():
             return function(*arguments, **keywords)
 
@@ -132,3 +184,6 @@ def unpatched_fixture[**P, T](
             next(steps, None)
 
     return fixture
+
+
+remember(sys.modules)

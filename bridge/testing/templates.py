@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.findings.strict_mode import Strictness, default_size, new_cluster_strictness, stated_strictness
+from bridge.engine.findings.strict_mode import Strictness, default_size, new_cluster_strictness
 from bridge.engine.model.passwords import PasswordHash, hash_password
 from bridge.engine.model.users import Actor, User, new_user
 from bridge.engine.state.membership import Membership
@@ -86,9 +86,7 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     return plan, strictness
 
 
-def fill_home(
-    home: Path, shape: Shape, admin_password: str, password: str, users: Mapping[str, str], skipped_handles: int
-) -> FilledHome:
+def fill_home(home: Path, shape: Shape, admin_password: str, password: str, users: Mapping[str, str]) -> FilledHome:
     """Write a cluster of a shape into a folder.
 
     The passwords get a fast hash, so each must be random, or no secret.
@@ -113,7 +111,7 @@ def fill_home(
         return by_role.get(user.role)
 
     template = _template_of(shape, tuple(by_name), home / "template")
-    hsms = template.image.write(home, password_of, _with_new_identifier, skipped_handles)
+    hsms = template.image.write(home, password_of, _with_new_identifier)
 
     first = first_checkpoint(home, hsms)
     checkpoints = Checkpoints(home, first=first)
@@ -121,15 +119,16 @@ def fill_home(
 
 
 def _template_of(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Template:
-    key = _key_of(shape)
-    template = _templates.pop((key, users), None)
+    kind = kind_of(shape)
+    key = kind, read_properties(shape.get("properties")), users
+    template = _templates.pop(key, None)
     if template is None:
         template = _new_template(shape, users, scratch)
         # A file may have changed while it was read.
-        if key is None or key != _key_of(shape):
+        if kind is None or kind != kind_of(shape):
             return template
 
-    _templates[key, users] = template
+    _templates[key] = template
     _drop_oldest_templates()
     return template
 
@@ -164,19 +163,24 @@ def _new_template(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Templ
     return _Template(image, user, summary_text(plan, user))
 
 
-def _key_of(shape: Shape) -> Hashable:
-    """Return all that a template depends on; None if a twin's file cannot be read, or only once, as a pipe."""
-    options = frozenset((name, str(value)) for name, value in shape.items())
+def kind_of(shape: Shape) -> Hashable:
+    """Return a value that is equal for shapes with equal clusters; None if a file cannot be read, or only once.
+
+    Raises:
+        HsmError: for a mistake in hsmbridge.properties, and as :func:`strictness_of_shape`.
+    """
+    options = frozenset((name, str(value)) for name, value in shape.items() if name != "as_aws")
     properties = read_properties(shape.get("properties"))
     twin = _twin_paths(shape) or [each.path for each in properties.twin]
     try:
         files = _files_in(twin) + [each.path for each in properties.imports.values()]
+        files += {line.file for line in properties.lines.values()}
         if not all(map(is_file, files)):
             return None
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
     except OSError, ValueError:
         return None
-    return options, properties, stated_strictness(), contents
+    return options, strictness_of_shape(shape), contents
 
 
 def _files_in(paths: list[Path]) -> list[Path]:

@@ -36,7 +36,7 @@ class TemporaryFolder(Locking):
             HsmError: ``DEVICE_MEMORY`` if the system has no temporary folder that can be written.
         """
         parent = Path(parent or _system_folder()).resolve()
-        _remove_abandoned(parent)
+        remove_abandoned(parent)
 
         self._lock: int | None = None
         renew_locks_in_forks(self)
@@ -113,7 +113,7 @@ def stop_daemons(folder: Path) -> None:
         stop(Path(home))
 
 
-def _remove_abandoned(parent: Path) -> None:
+def remove_abandoned(parent: Path) -> None:
     """Try once to remove the folders of ended tests. Waiting for a file that stays open would delay every test."""
     folders = [parent / name for name in os.listdir(parent) if name.startswith(PREFIX)]
     for folder in folders:

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
+from bridge.testing.api import Key, TestHsm
 from bridge.testing.aws import ActiveCluster, AwsEndpoint
 from bridge.testing.fault_drills import Outcome
-from bridge.testing.plugin.machine_hsm import MachineHsm
 from support.docs.pages import text_of
 from support.paths import ROOT
 
@@ -16,7 +16,8 @@ PAGE = "docs/reference/test-api.md"
 JAVA = ROOT / "java/src/main/java/io/hsmbridge/testing"
 
 PYTHON_TYPES = {
-    "cloudhsm": MachineHsm,
+    "cloudhsm": TestHsm,
+    "Key": Key,
     "aws_endpoint": AwsEndpoint,
     "The result of active_cluster": ActiveCluster,
     "The outcome of a drill": Outcome,

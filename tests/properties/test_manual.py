@@ -12,8 +12,8 @@ from bridge.engine import Attribute
 from bridge.engine.limits import MAX_HSMS
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS
+from bridge.testing.fixture_options import OPTIONS
 from bridge.testing.hsm import TemporaryHsm
-from bridge.testing.plugin.settings import OPTIONS
 from bridge.twin.plan import plan_of
 from properties.clusters import certificates_of, keys_of, list_pairs
 from support.docs.pages import block, prose_of, text_of

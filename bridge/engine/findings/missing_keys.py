@@ -29,8 +29,12 @@ class MissingKeys:
 
     def __init__(self, observations: ObservationCounts) -> None:
         self._observations = observations
-        self._labels = Recent[int, None]()  # hashes, because a search may have a label of any length
         self._substitutes = Recent[int, _Substitute]()
+        self.begin_round()
+
+    def begin_round(self) -> None:
+        """Forget the searches, which are those of another test. Tests use the session keys of the start-up code."""
+        self._labels = Recent[int, None]()  # hashes, because a search may have a label of any length
 
     def not_found(self, label: str) -> None:
         """Note a search for a label that has found nothing."""

@@ -71,6 +71,7 @@ class Program(Locking):
 
     def _begin(self, counting_round: int) -> None:
         self._round = counting_round
+        self.missing_keys.begin_round()
         self.lookups.begin_round()
         self.fallbacks = Fallbacks(self.observations)
         self.repeats = Repeats(self.observations)

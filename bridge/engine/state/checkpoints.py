@@ -55,6 +55,11 @@ class SessionCheckpoints(Locking):
         with self._lock:
             self._sessions.add(session)
 
+    def remove(self, session: SessionState) -> None:
+        """Leave a session out until it is added again."""
+        with self._lock:
+            self._sessions.discard(session)
+
     def follow(self, stack: CheckpointStack) -> None:
         """Catch up with a stack, unless it is known already, and end the logins of the users that it removed.
 

@@ -130,6 +130,17 @@ class SessionState(Locking):
             if self.user is not None and self._presence.is_revoked(self.user):
                 self._end_login(self.user)
 
+    def rest(self) -> None:
+        """End the session keys, and let others change the user. Do nothing with the session until :meth:`wake`."""
+        self.restore_keys(SavedKeys({}, {}), KeyEnd.ROLLBACK)
+        if self.user is not None:
+            self._presence.leave(self.user)
+
+    def wake(self) -> None:
+        """Count as logged in again, after :meth:`rest`."""
+        if self.user is not None:
+            self._presence.enter(self.user)
+
     def close(self) -> None:
         """End the session, and destroy the keys; closing twice does nothing."""
         with self._lock:

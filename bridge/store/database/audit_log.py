@@ -29,6 +29,7 @@ FIRST_LINK = bytes(32)  # precedes the link of the first record
 _READ_HEAD = "SELECT length, reboots, generation, sealed FROM audit_head"
 _INSERT_HEAD = "INSERT INTO audit_head (length, reboots, generation, sealed) VALUES (?, ?, ?, ?)"
 _UPDATE_HEAD = "UPDATE audit_head SET length = ?, reboots = ?, generation = ?, sealed = ?"
+_DELETE_FROM = "DELETE FROM audit WHERE sequence >= ?"
 _INSERT_RECORD = "INSERT INTO audit (sequence, content, link) VALUES (?, ?, ?)"
 
 
@@ -78,6 +79,11 @@ class AuditLog:
         if generation is None:
             generation = head.generation
         self._put(connection, Head(head.length + len(events), head.reboots, generation, link))
+
+    def rewind(self, connection: Connection, earlier: Head) -> None:
+        """Remove the records after an earlier head. Only the checkpoints of a test's HSM do that."""
+        connection.execute(_DELETE_FROM, (earlier.length,))
+        self._put(connection, self.head(connection)._replace(length=earlier.length, link=earlier.link))
 
     def head(self, connection: Connection) -> Head:
         """Return the end of the log.

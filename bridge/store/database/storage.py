@@ -13,7 +13,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.model.audit import Event
 from bridge.engine.state.storage import Changes, Encoded, Record, Storage, Transaction
-from bridge.store.database.audit_log import AUDIT_NAME, AuditLog
+from bridge.store.database.audit_log import AUDIT_NAME, AuditLog, Head
 from bridge.store.database.change_counter import REMOVAL_CHECK_SECONDS, ChangeCounter
 from bridge.store.database.database import Database
 from bridge.store.database.ledger import read_hsm, reseal, update_hsm
@@ -105,6 +105,16 @@ class SqlStorage(Storage, Locking):
     def audit(self, events: Sequence[Event]) -> None:
         with self._write_transaction(self._unsynced) as connection:
             self._log.append(connection, events)
+
+    def audit_head(self) -> Head:
+        """Return the end of the audit log."""
+        with self._read_transaction() as connection:
+            return self._log.head(connection)
+
+    def rewind_audit(self, earlier: Head) -> None:
+        """See :meth:`AuditLog.rewind`."""
+        with self._write_transaction(self._unsynced) as connection:
+            self._log.rewind(connection, earlier)
 
     @override
     def is_current(self, generation: int) -> bool:

@@ -18,8 +18,9 @@ from bridge.engine.model.passwords import PasswordHash
 from bridge.engine.model.users import User
 from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Encoded, Masker
+from bridge.store.database.audit_log import Head
 from bridge.store.database.database import Database
-from bridge.store.database.ledger import read_hsm, reseal, update_hsm
+from bridge.store.database.ledger import read_hsm
 from bridge.store.database.records import Row
 from bridge.store.database.schema import INSERT
 from bridge.store.disk.errors import translate_errors
@@ -47,6 +48,7 @@ class _HsmImage(NamedTuple):
     rows: dict[bytes, Row]
     users: list[User]
     membership: Membership | None
+    audit_head: Head
 
 
 class HomeImage:
@@ -69,16 +71,15 @@ class HomeImage:
         with closing(open_storage(folder, self._master_key)) as storage:
             content = storage.changes_since(0)
             rows = {row[0]: row for row in storage.rows_since(0)}
+            audit_head = storage.audit_head()
         users = [user for user in content.users.values() if user is not None]
 
         # Closing the last connection has moved the write-ahead log into the file.
         database = (folder / DATABASE).read_bytes()
-        return _HsmImage(database, content.generation, rows, users, content.membership)
+        return _HsmImage(database, content.generation, rows, users, content.membership, audit_head)
 
-    def write(
-        self, home: Path, passwords: Passwords, rename: Renaming, skipped_handles: int = 0
-    ) -> dict[Path, Snapshot]:
-        """Write a copy into an existing folder, and return its HSMs. Each leaves out that many handles for new keys.
+    def write(self, home: Path, passwords: Passwords, rename: Renaming) -> dict[Path, Snapshot]:
+        """Write a copy into an existing folder, and return its HSMs.
 
         Raises:
             HsmError: as :func:`translate_errors`; the caller then removes the folder.
@@ -99,26 +100,20 @@ class HomeImage:
                 write_new(folder / DATABASE, hsm.database)
 
                 records = _own_records(hsm._replace(membership=membership), serial, masking, passwords)
-                own_rows = self._overwrite(folder, records, hsm.rows, skipped_handles)
+                own_rows = self._overwrite(folder, records, hsm.rows)
                 rows = ChainMap(own_rows, hsm.rows)
-                snapshots[folder] = Snapshot(hsm.generation, rows, membership or Membership())
+                snapshots[folder] = Snapshot(hsm.generation, rows, membership or Membership(), hsm.audit_head)
 
             # The master key makes it a home, so it comes last.
             for name in sorted(self._files, key=lambda name: name == MASTER_KEY):
                 write_new(home / name, self._files[name])
         return snapshots
 
-    def _overwrite(
-        self, folder: Path, records: Iterator[Encoded], old: Mapping[bytes, Row], skipped_handles: int
-    ) -> dict[bytes, Row]:
+    def _overwrite(self, folder: Path, records: Iterator[Encoded], old: Mapping[bytes, Row]) -> dict[bytes, Row]:
         """Replace the content of records, and return their rows. Their generations stay, and so the ledger does."""
         rows = {}
         with closing(Database(folder / DATABASE)) as database, database.write_transaction() as connection:
-            hsm = read_hsm(connection, folder)
-            sealer = Sealer(self._master_key, hsm.home_id)
-            if skipped_handles:
-                update_hsm(connection, reseal(folder, sealer, hsm, handles=skipped_handles))
-
+            sealer = Sealer(self._master_key, read_hsm(connection, folder).home_id)
             for name, readable, secret in records:
                 _, generation, _, _ = old[name]
                 sealed = sealer.seal(name, generation, readable, secret)

@@ -15,6 +15,7 @@ from bridge.engine.model.users import Role
 from bridge.engine.state.checkpoints import CheckpointStack
 from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Record
+from bridge.store.database.audit_log import Head
 from bridge.store.database.records import NEVER_HERE, Row
 from bridge.store.database.storage import SqlTransaction
 from bridge.store.formats.records import CHECKPOINTS_NAME, KEY, MEMBERSHIP_NAME, handle_in
@@ -31,6 +32,7 @@ class Snapshot(NamedTuple):
     generation: int
     rows: Mapping[bytes, Row]
     membership: Membership
+    audit_head: Head
 
 
 class Snapshots:
@@ -72,7 +74,7 @@ class Snapshots:
                 self._rows = {name: row for name, row in rows.items() if not _was_never_here(row)}
 
         self._rows_generation = self._generation
-        return Snapshot(self._generation, self._rows, self.membership)
+        return Snapshot(self._generation, self._rows, self.membership, self._storage.audit_head())
 
     def rewind(self, snapshot: Snapshot) -> set[int]:
         """Give the HSM the keys, certificates, users, quorum tokens and settings of a snapshot.
@@ -118,6 +120,11 @@ class Snapshots:
         record = self._storage.unseal(old)
         if new_sealed is None or self._storage.unseal(new) != record:
             transaction.put_encoded(*record)
+
+    def rewind_audit(self, snapshot: Snapshot) -> None:
+        """Remove the audit records that came after a snapshot."""
+        if self._storage.audit_head().length != snapshot.audit_head.length:
+            self._storage.rewind_audit(snapshot.audit_head)
 
     def put(self, record: Record) -> None:
         """Write a stack of checkpoints, or a membership."""

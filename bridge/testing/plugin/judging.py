@@ -2,38 +2,47 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.testing.patches import unpatched_call
+from bridge.testing.patches import not_lifted, unpatched_call
 from bridge.testing.plugin.marker import advice_on_marker
 from bridge.testing.plugin.report import REPORTER
-from bridge.testing.plugin.standby import has_spare, take_from_spare
+from bridge.testing.plugin.scopes import MACHINE, take_outside
 
 if TYPE_CHECKING:
     from collections import Counter
 
     from bridge.engine.findings.observations import Observation
     from bridge.properties.settings import Properties
-    from bridge.testing.checks import Check, Source
+    from bridge.testing.checks import Check
     from bridge.testing.policy import Policy
+
+_STRAYED = (
+    "This test has used a provider or a PKCS#11 session that an earlier test, a module or a wider fixture has kept. "
+    "That reaches another cluster than this test asks for. Give both the same marker cloudhsm and the same file, "
+    "open a new session in this test, or run it with a pytest of its own."
+)
 
 PROPERTIES: pytest.StashKey[Properties] = pytest.StashKey()  # those of a test's HSM
 _CHECK: pytest.StashKey[Check] = pytest.StashKey()
-_FINISHED = pytest.StashKey[list["Counter[Observation]"]]()  # of the test's HSMs that are gone, also in earlier tries
+_POLICY: pytest.StashKey[Policy] = pytest.StashKey()
+_FINISHED = pytest.StashKey[list["Counter[Observation]"]]()  # what the test has taken, also in earlier tries
 _IS_RERUN = pytest.StashKey[bool]()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
 
 
 @contextmanager
-def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> Iterator[None]:
+def judged(
+    request: pytest.FixtureRequest, policy: Policy, source: Callable[..., Counter[Observation]]
+) -> Iterator[None]:
     """Have the observations of a fixture judged with its test, and add them to the report of the run.
 
-    A test's HSMs are its own, so their counts stay where they are.
+    The source leaves them where they are, unless it is called with ``take``.
     """
     from bridge.testing.checks import Check
 
@@ -47,24 +56,27 @@ def judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> It
     finished = item.stash.setdefault(_FINISHED, [])
     if _CHECK not in item.stash:
         item.stash[_CHECK] = Check(item.nodeid, policy.fail_on, [each.copy for each in finished])
+        item.stash[_POLICY] = policy
         item.stash[_IS_RERUN] = bool(finished)
-    _add_wider_fixtures(item)
+        not_lifted.clear()
+    _add_outside(item)
 
     item.stash[_CHECK].sources.append(declared)
     yield
     item.stash[_CHECK].sources.remove(declared)
-    _add_finished(item, declared())
+    _add_finished(item, source(take=True))
 
 
 def _add_finished(item: pytest.Item, observations: Counter[Observation]) -> None:
+    observations = item.stash[_POLICY].declarations.applied_to(observations)
     item.stash[_CHECK].sources.append(observations.copy)
     item.stash[_FINISHED].append(observations)
     item.config.stash[REPORTER].add_observations(item, observations)
 
 
-def _add_wider_fixtures(item: pytest.Item) -> None:
-    """Count for a test what the fixtures of wider scopes have done in its set-up or teardown."""
-    if _CHECK in item.stash and (observations := take_from_spare(item.config)):
+def _add_outside(item: pytest.Item) -> None:
+    """Count for a test what its wider fixtures have done, and what it has done to the HSMs of other tests."""
+    if observations := take_outside(item.config):
         _add_finished(item, observations)
 
 
@@ -72,9 +84,15 @@ def _add_wider_fixtures(item: pytest.Item) -> None:
 def _new_findings(item: pytest.Item) -> str:
     from bridge.testing.plugin.findings import new_findings
 
+    _add_outside(item)
     findings = new_findings(item.stash[_CHECK])
     if findings and item.stash[_IS_RERUN]:
         findings += "\nThe findings of this test's earlier tries count too."
+
+    machine = item.config.stash.get(MACHINE, None)
+    if machine is not None and machine.has_strayed:
+        machine.has_strayed = False
+        return f"{_STRAYED}\n\n{findings}".strip()
     return findings
 
 
@@ -87,7 +105,6 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Report the findings of a test's teardown as an error, because its result is out by then."""
-    _add_wider_fixtures(item)
     _fail_for_findings(item)
 
 
@@ -159,17 +176,15 @@ def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.
     from bridge.testing.plugin.neighbours import advice_on_plugins
     from bridge.testing.plugin.remedies import (
         advice_after,
-        advice_on_kept_library,
         advice_on_library,
+        advice_on_patches,
         for_pytest,
         messages_of,
     )
 
     lines = findings.splitlines()
     if call.excinfo is not None:
-        advice = [*advice_after(call.excinfo.value), *advice_on_plugins(call.excinfo.value)]
-        if has_spare(item.config):
-            advice += advice_on_kept_library(call.excinfo.value)
+        advice = [*advice_after(call.excinfo.value), *advice_on_plugins(call.excinfo.value), *advice_on_patches()]
         lines += [line for line in advice if line not in lines]
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:

@@ -6,30 +6,20 @@ import functools
 import os
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, ExitStack, closing
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any
 
 import jpype
 
 from bridge.client.machine_files import property_of
-from bridge.cluster import Cluster, Clusters, clusters_from_environment
+from bridge.cluster import clusters_from_environment
 from bridge.engine import HsmError
-from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.jvm import host
 from bridge.jvm.signals import handle_signals
-from bridge.store.home.creation import FIRST_HANDLE
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.patches import unpatched_call
+from bridge.testing.plugin.java_sessions import JavaSessions
+from bridge.testing.plugin.lasting_hsm import LastingHsm
 
-if TYPE_CHECKING:
-    from bridge.testing.plugin.moving_host import MovingHost
-
-
-class _Fixture(NamedTuple):
-    python: MovingHost
-    java: Any
-
-
-_fixtures: dict[str, _Fixture] = {}  # by production
 _waiting: list[JvmLoan] = []  # for a JVM that the test may start
 
 
@@ -42,25 +32,24 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
     def __init__(
         self,
         hsm: TemporaryHsm,
-        production: str,
         class_path: Sequence[str],
+        lasting: LastingHsm | None = None,
         *,
-        is_marked: bool,
-        skipped_handles: int = 0,
+        has_file: bool = False,
+        is_marked: bool = False,
     ) -> None:
         """Prepare the loan.
 
         Args:
-            production: names hsmbridge.properties and the twin; empty without that file. Tests with the same value
-                share providers.
+            lasting: it keeps Java's sessions for later tests; None for an HSM of the project's own.
+            has_file: whether the test has hsmbridge.properties.
             is_marked: whether to replace a provider that the project has registered for the default HSM.
-            skipped_handles: how many handles the HSM has left to the keys of earlier tests.
         """
         self._hsm = hsm
-        self._production = production
         self._class_path = class_path
+        self._lasting = lasting
+        self._has_file = has_file
         self._is_marked = is_marked
-        self._skipped_handles = skipped_handles
         self._java: Any = None
         self._provider: Any = None
         self._undo = ExitStack()
@@ -133,35 +122,23 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
     def _begin(self) -> None:
         hsm = self._hsm
         handle_signals()
-        clusters = self._undo.enter_context(closing(Clusters(Cluster(hsm.home), clusters_from_environment())))
-        python, self._java = self._fixture(clusters)
-
-        python.begin(clusters, {hsm.user: hsm.password, **hsm.properties.logins})
-        self._undo.callback(python.end)
+        sessions = self._lasting.java if self._lasting else self._undo.enter_context(closing(JavaSessions(hsm.home)))
+        sessions.clusters.name_homes(clusters_from_environment())
+        self._undo.callback(sessions.rest)
+        if sessions.fixture is None or not self._has_file:
+            sessions.fixture = jpype.JClass("io.hsmbridge.fixture.PytestFixture")(sessions, self._has_file)
+        self._java = sessions.fixture
 
         # As under JUnit, hsmbridge.properties says whether production has the variables.
-        has_variables = not self._production or hsm.properties.environment_login
-        variables = hsm.login_variables if has_variables else {}
-        self._java.begin(str(hsm.home), jpype.JClass("java.util.HashMap")(variables), self._is_of_earlier_test)
+        has_variables = not self._has_file or hsm.properties.environment_login
+        variables = jpype.JClass("java.util.HashMap")(hsm.login_variables if has_variables else {})
+        self._java.begin(str(hsm.home), variables, sessions.ended_keys.__contains__)
         self._undo.callback(self._end_in_java)
         for name, path in hsm.files.items():
             jpype.JClass("java.lang.System").setProperty(property_of(name), str(path))
 
         host.loans.append(host.Served(hsm.home.resolve(), None, None, self._undo.close))
         self._undo.callback(host.loans.clear)
-
-    def _is_of_earlier_test(self, handle: int) -> bool:
-        is_older = handle % HANDLES_PER_HSM < FIRST_HANDLE + self._skipped_handles
-        return is_older and not self._hsm.checkpoints.began_with(handle)
-
-    def _fixture(self, clusters: Clusters) -> _Fixture:
-        from bridge.testing.plugin.moving_host import MovingHost
-
-        if not self._production or self._production not in _fixtures:
-            python = MovingHost(clusters)
-            java = jpype.JClass("io.hsmbridge.fixture.PytestFixture")(python, bool(self._production))
-            _fixtures[self._production] = _Fixture(python, java)
-        return _fixtures[self._production]
 
     def _end_in_java(self) -> None:
         if not jpype.isJVMStarted():  # the test has shut it down

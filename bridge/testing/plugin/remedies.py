@@ -8,6 +8,7 @@ import traceback
 from bridge.locate.rules import rule_list
 from bridge.properties.settings import Properties
 from bridge.testing.client_files import library_note
+from bridge.testing.patches import not_lifted
 from bridge.testing.run_report import IN_TESTS
 
 _REPLACEMENTS = {
@@ -15,7 +16,7 @@ _REPLACEMENTS = {
     "`--hsm-type`": "`--cloudhsm-hsm-type`",
     "`hsmbridge report --rate N`": "`--cloudhsm-rate=N`",
     "`hsmbridge fault --slow 2`": "`cloudhsm.fault(slow=2)`",
-    # Each test has a new home, so there is nothing to clear.
+    # Each test counts anew, so there is nothing to clear.
     "run `hsmbridge report --clear`, and test again": "test again",
     "run `hsmbridge report --clear`": "test again",
     "`hsmbridge.properties`": "the file of `--cloudhsm-properties`",
@@ -28,9 +29,7 @@ _MISSING_CLASS = re.compile(
     re.MULTILINE,
 )
 # PKCS#11's codes, and python-pkcs11's classes.
-_MISSING_IN_PKCS11 = re.compile(
-    r"_HANDLE_INVALID|CKR_USER_NOT_LOGGED_IN|HandleInvalid|UserNotLoggedIn|exceptions\.NoSuchKey"
-)
+_ENDED_IN_PKCS11 = re.compile(r"(OBJECT|KEY)_HANDLE_INVALID|(Object|Key)HandleInvalid")
 _NO_JVM = re.compile(r"Java Virtual Machine is not running|Java package '\S+' without jvm")
 _NO_PROVIDER = re.compile(r"no such provider: CloudHSM$|CloudHSM not found", re.IGNORECASE | re.MULTILINE)
 
@@ -76,14 +75,15 @@ def advice_on_library(properties: Properties, failure: str) -> list[str]:
     return []
 
 
-def advice_on_kept_library(error: BaseException) -> list[str]:
-    """Say what a PKCS#11 library loses when the HSM changes, if a test misses a key or its login."""
-    if not _MISSING_IN_PKCS11.search(messages_of(error)):
+def advice_on_patches() -> list[str]:
+    """Name the patches that have reached the HSM."""
+    if not not_lifted:
         return []
+
+    patches = ", ".join(sorted(not_lifted))
     return [
-        "A key that a module, a wider fixture or an earlier test has created is not in this test's HSM: declare it "
-        "with `key.LABEL` in the file of `--cloudhsm-properties`. A kept session must log in again after a test has "
-        "used it with a file that lacks its user."
+        f"Another thread than the test's has used the HSM, so these patches have reached it: {patches}. "
+        "If one is the cause, patch the name in your own module, or call Java from the test's thread."
     ]
 
 
@@ -95,6 +95,11 @@ def advice_after(error: BaseException) -> list[str]:
         return [
             "The JVM cannot find this class. Compile it, and name its folder or jar with "
             "--cloudhsm-classpath=PATH, or with cloudhsm_classpath in the ini file."
+        ]
+    if _ENDED_IN_PKCS11.search(text):
+        return [
+            "A key ends with the test that has created it. If your program keeps one, declare it with `key.LABEL` in "
+            "the file of `--cloudhsm-properties`."
         ]
     if _NO_JVM.search(text) or _NO_PROVIDER.search(text):
         return ["For a JVM in which the provider is registered, give the test the fixture cloudhsm_provider."]

@@ -10,9 +10,11 @@ import inspect
 import json
 import os
 import sys
+import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -23,8 +25,8 @@ from bridge.system.forks import on_fork
 from bridge.testing.fixture_options import HELP
 from bridge.testing.patches import unpatched_call
 from bridge.testing.plugin.project import in_project
+from bridge.testing.plugin.scopes import close_machine, take_outside
 from bridge.testing.plugin.settings import configured, given, uses_hsm
-from bridge.testing.plugin.standby import close_machine, take_from_spare
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
@@ -158,7 +160,7 @@ class Reporter:
         """Add what modules have done as they were imported."""
         self._items = session.items
         if session.items and not given(self._config, "collectonly"):
-            self._add_outside_tests(session.items[0], "the collection of the tests", take_from_spare(self._config))
+            self._add_outside_tests(session.items[0], "the collection of the tests", take_outside(self._config))
 
     def add_after_tests(self, observations: Counter[Observation] | None) -> None:
         """Add what has happened since the last test has ended."""
@@ -185,7 +187,7 @@ class Reporter:
 
     def end_test(self, item: pytest.Item, report: pytest.TestReport) -> None:
         """Add what has happened outside the test's own HSM. A fork sends all with the report of the teardown."""
-        self._add_outside_tests(item, item.nodeid, take_from_spare(self._config))
+        self._add_outside_tests(item, item.nodeid, take_outside(self._config))
         if self._is_fork():
             close_machine(self._config)  # a fork ends without pytest's own clean-up
             self._add_own_files()
@@ -226,13 +228,18 @@ class Reporter:
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
         """Write and print the report if a test used a fixture. Fail the run for the findings outside the tests."""
-        self.add_after_tests(take_from_spare(self._config))
+        self.add_after_tests(take_outside(self._config))
         self._add_own_files()
         if self._is_worker():
             vars(self._config)["workeroutput"][_SENT] = self._results.take()
             return
         if not self._results.observed and _HAS_MARKED not in self._config.stash:
             return
+
+        if self._results.crashed:
+            from bridge.testing.temporary_folder import remove_abandoned
+
+            remove_abandoned(Path(tempfile.gettempdir()).resolve())
 
         stops = (pytest.ExitCode.INTERRUPTED, pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR)
         text = self._publish(has_run_all=exitstatus not in stops and not session.shouldfail)

@@ -12,23 +12,11 @@ import pytest
 
 from bridge.system.path_checks import exists
 from bridge.system.working_directory import in_folder, working_directory
-from bridge.testing.fixture_options import HELP, POLICY
+from bridge.testing.fixture_options import FIXTURES, HELP, POLICY
 
 if TYPE_CHECKING:
-    from bridge.testing.hsm import TemporaryHsm
+    from bridge.testing.plugin.fixture_hsm import TestHsm
 
-OPTIONS = {
-    **HELP,
-    "classpath": "a folder, a jar or FOLDER/* with your classes, for cloudhsm_provider; may be repeated",
-    "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
-    "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
-    "fail_on": "may-fail, the default: each finding fails its test; fails: only what AWS refuses; never: none",
-    "accept": (
-        "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated. "
-        "xfail accepts no finding"
-    ),
-    "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
-}
 INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
 
 # These would direct a test to the developer's own HSM.
@@ -42,7 +30,6 @@ _IN_TOML = {
     **dict.fromkeys(("accept", "expect"), 'a table such as { NAME = "REASON" }'),
 }
 
-_FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})
 _FOLDER = pytest.StashKey[str]()
 _IN_FILE = pytest.StashKey[dict[str, Any]]()
 
@@ -129,7 +116,7 @@ def require_class_path(config: pytest.Config) -> None:
 
 def uses_hsm(item: pytest.Item) -> bool:
     """Return whether a test has the marker, or names a fixture of this plugin."""
-    return not _FIXTURES.isdisjoint(getattr(item, "fixturenames", ())) or bool(markers_of(item))
+    return not FIXTURES.isdisjoint(getattr(item, "fixturenames", ())) or bool(markers_of(item))
 
 
 def markers_of(item: pytest.Item | None) -> list[pytest.Mark]:
@@ -183,13 +170,6 @@ def note_working_directory(config: pytest.Config) -> None:
     config.stash[_FOLDER] = working_directory()
 
 
-def production_of(shape: Any) -> str:
-    """Return a text that is equal for tests with the same file and twin, and so the same keys; empty without a file."""
-    if "properties" not in shape:
-        return ""
-    return f"{os.path.realpath(shape['properties'])} {shape.get('twin')}"
-
-
 @contextmanager
 def without_traceback() -> Iterator[None]:
     """Fail a test for a mistake in its HSM's options. In a traceback, pytest would show the passwords."""
@@ -201,7 +181,7 @@ def without_traceback() -> Iterator[None]:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
-def machine_variables(config: pytest.Config, hsm: TemporaryHsm) -> dict[str, str]:
+def machine_variables(config: pytest.Config, hsm: TestHsm) -> dict[str, str]:
     """Make the machine's files, and return their variables.
 
     Raises:
@@ -210,7 +190,7 @@ def machine_variables(config: pytest.Config, hsm: TemporaryHsm) -> dict[str, str
     from bridge.client.machine_files import variables_of
     from bridge.twin.chosen_paths import chosen_paths, shared_path_error
 
-    chosen = chosen_paths(hsm.properties)
+    chosen = chosen_paths(hsm.paths)
     if chosen and getattr(config, "workerinput", {}).get("workercount", 1) > 1:
         raise shared_path_error(*chosen.popitem())
     return variables_of(hsm.files)

@@ -59,6 +59,6 @@ class OtherSources:
 
 def _traffic_of(hsm: HsmRequests) -> int | None:
     try:
-        return metrics.read_traffic(hsm.home / metrics.FILE)
+        return metrics.read_scalars(hsm.home / metrics.FILE)[metrics.Scalar.BYTES_IN]
     except FileNotFoundError:
         return None  # a test has stopped the daemon
