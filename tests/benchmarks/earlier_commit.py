@@ -35,7 +35,7 @@ def install(commit: str) -> Installation:
         run = partial(subprocess.run, cwd=folder, check=True)
         run(["tar", "-x"], input=subprocess.check_output(["git", "archive", commit], cwd=ROOT))
         run([sys.executable, "-m", "venv", ".venv"])
-        run([python, "-m", "pip", "install", "--quiet", "-c", "constraints.txt", "-e", ".[aws]", "pytest"])
+        run([python, "-m", "pip", "install", "--quiet", "-c", "constraints.txt", "-e", ".[aws]", "pytest", "boto3"])
         run([python, "java/build_jar.py"])
         run([python, "-m", "compileall", "-q", "bridge"])
         finished.touch()

@@ -47,9 +47,7 @@ def _batches(setup: Setup, command: Sequence[str], folder: Path, warm_up: int = 
 
 
 def _options(folder: Path, prefix: str, strict: bool, keys: int) -> list[str]:
-    options = []
-    if not strict:
-        options.append(f"{prefix}as-aws=false")
+    options = [f"{prefix}as-aws={str(strict).lower()}"]
     if keys:
         options.append(f"{prefix}twin={write_twin(folder / 'twin.json', keys)}")
     return options
@@ -65,12 +63,12 @@ def _prepare_java(setup: Setup, strict: bool, keys: int) -> Turn:
     return _batches(setup, [*_java(setup, "FurtherTests"), *_options(folder, "--", strict, keys)], folder)
 
 
-def _prepare_pytest(setup: Setup, strict: bool, keys: int) -> Turn:
+def _prepare_pytest(setup: Setup, strict: bool, keys: int, test: str = "test_session") -> Turn:
     folder = setup.new_folder()
     shutil.copy(PROGRAMS / "further_tests.py", folder)
     (folder / "conftest.py").write_text("from further_tests import pytest_runtestloop\n")
 
-    command = [*setup.installation.module("pytest"), "-qs", "-p", "no:cacheprovider", "further_tests.py"]
+    command = [*setup.installation.module("pytest"), "-qs", "-p", "no:cacheprovider", f"further_tests.py::{test}"]
     return _batches(setup, [*command, *_options(folder, "--cloudhsm-", strict, keys)], folder)
 
 
@@ -101,6 +99,12 @@ def further_test(way: str, keys: int = 0, *, strict: bool = False) -> Task:
     prepare = {"TemporaryHsm": _prepare_java, "pytest": _prepare_pytest}[way]
     mode = ", strict" if strict else ""
     return Task(f"further test, {way}{mode}, {keys:,} keys", prepare, (strict, keys))
+
+
+def with_fixture(name: str) -> Task:
+    """Return a test of pytest with one of its fixtures. That of ``aws_endpoint`` creates a key in KMS."""
+    test = {"cloudhsm": "test_session", "cloudhsm_provider": "test_provider", "aws_endpoint": "test_endpoint"}[name]
+    return Task(f"further test, {name}, strict", _prepare_pytest, (True, 0, test))
 
 
 def with_twin(way: str, keys: int, *, strict: bool = False) -> tuple[Task, Task]:

@@ -17,7 +17,7 @@ from benchmarks import (
     twin,
     xks,
 )
-from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, with_twin
+from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, with_fixture, with_twin
 from benchmarks.operation_benchmarks import lookup, operation
 from benchmarks.program_benchmarks import jarsigner, keytool_list, larger_jar, opening
 from benchmarks.verdicts import Limit, rate_at_least, time_at_most
@@ -125,5 +125,6 @@ EARLIER_COMMIT = {
         *(further_test(way) for way in ("TemporaryHsm", "pytest")),
         *(further_test(way, 300, strict=True) for way in ("TemporaryHsm", "pytest")),
     ],
+    "fixtures": [with_fixture(name) for name in ("cloudhsm", "cloudhsm_provider", "aws_endpoint")],
 }
 """What ``earlier_commit`` compares. Of slow work that is much alike, it takes a sample."""

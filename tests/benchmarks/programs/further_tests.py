@@ -1,9 +1,10 @@
-"""A test with the fixture ``cloudhsm``, which pytest runs as often as each line of the input says."""
+"""A test for each fixture. pytest runs the selected one as often as each line of the input says."""
 
 import sys
 import time
 
 import pytest
+from jpype import JClass
 
 from bridge.engine import Attribute, MechanismType
 
@@ -22,7 +23,19 @@ def pytest_runtestloop(session: pytest.Session) -> bool:
     return True
 
 
-def test_signs(cloudhsm):
+def test_session(cloudhsm):
     session = cloudhsm.session
     pair = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {Attribute.SIGN: True})
     assert session.sign(pair[1], MechanismType.ECDSA, bytes(32))
+
+
+def test_provider(cloudhsm_provider):
+    generator = JClass("java.security.KeyPairGenerator").getInstance("EC", cloudhsm_provider)
+    generator.initialize(256)
+    signature = JClass("java.security.Signature").getInstance("SHA256withECDSA", cloudhsm_provider)
+    signature.initSign(generator.generateKeyPair().getPrivate())
+    assert signature.sign()
+
+
+def test_endpoint(aws_endpoint):
+    assert aws_endpoint.client("kms").create_key()
