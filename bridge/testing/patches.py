@@ -12,15 +12,16 @@ import functools
 import sys
 import threading
 from collections.abc import Callable, Generator, Iterable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from importlib.machinery import SourceFileLoader
-from itertools import compress
-from operator import call, itemgetter, ne
+from itertools import chain, compress
+from operator import is_not
 from types import CodeType, ModuleType
 from typing import Any
 
 _LIBRARIES = sys.stdlib_module_names | {"cryptography", "Cryptodome", "msgpack"}
 _MISSING = object()
+_IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
 
 _originals: dict[int, tuple[object, dict[str, object]]] = {}  # a module or a class with its members, by its id
 _modules: set[str] = set()  # those that have been looked at
@@ -35,7 +36,8 @@ def remember(names: Iterable[str]) -> None:
     for name in set(names) - _modules:
         _modules.add(name)
         if name.partition(".")[0] in _LIBRARIES and isinstance(module := sys.modules.get(name), ModuleType):
-            for owner in (module, *(each for each in vars(module).values() if isinstance(each, type))):
+            classes = [each for each in vars(module).values() if isinstance(each, type)]
+            for owner in (module, *(each for each in classes if not each.__flags__ & _IMMUTABLE_TYPE)):
                 _originals.setdefault(id(owner), (owner, dict(vars(owner))))
     _watch.cache_clear()
 
@@ -46,29 +48,20 @@ class _Watch:
     def __init__(self) -> None:
         own = {name: module for name, module in list(sys.modules.items()) if name.startswith("bridge.")}
         names = set[str]().union(*map(_names_in_module, own))
-        imported = {
-            id(each): each for module in own.values() for each in vars(module).values() if id(each) in _originals
-        }
-        owners = [(owner, _replaceable(owner, names)) for owner in (builtins, *imported.values())]
-        self._owners = [(owner, members) for owner, members in owners if members]
+        used = [builtins, *(each for module in own.values() for each in list(vars(module).values()))]
+        owners = {id(each): each for each in used if id(each) in _originals}.values()
+        members = [(owner, replaceable) for owner in owners if (replaceable := _replaceable(owner, names))]
 
-        self._namespaces = [vars(owner) for owner, _ in self._owners]
-        self._getters = [itemgetter(*members) for _, members in self._owners]
-        self._values = [getter(members) for getter, (_, members) in zip(self._getters, self._owners, strict=True)]
+        self._members = [(owner, *member) for owner, replaceable in members for member in replaceable.items()]
+        self._originals = [original for *_, original in self._members]
+        self._getters = [vars(owner).get for owner, _ in members]
+        self._names = [list(replaceable) for _, replaceable in members]
 
     def patches(self) -> list[tuple[Any, str, object]]:
         """Return the owner, the name and the original of each member that is replaced or deleted."""
-        changed = self._owners
-        with suppress(KeyError):
-            # This runs for each call of the provider, so the loops are Python's own.
-            present = map(call, self._getters, self._namespaces, strict=True)
-            changed = list(compress(changed, map(ne, present, self._values, strict=True)))
-        return [
-            (owner, name, original)
-            for owner, members in changed
-            for name, original in members.items()
-            if vars(owner).get(name) is not original
-        ]
+        # This runs for each call of the provider, so the loops are Python's own. A mock would record an `==`.
+        present = chain.from_iterable(map(map, self._getters, self._names, strict=True))
+        return list(compress(self._members, map(is_not, present, self._originals, strict=True)))
 
 
 _watch = functools.cache(_Watch)

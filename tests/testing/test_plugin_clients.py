@@ -277,13 +277,9 @@ def test_the_options_apply_outside_the_tests(machine, tmp_path, option):
     assert "fails this run" not in output
 
 
-def test_a_key_of_a_wider_fixture_is_explained(machine, tmp_path):
-    conftest = IN_CONFTEST.replace("application.private_key", "application.new_key").replace("open(", "open(rw=True, ")
-    (tmp_path / "conftest.py").write_text(conftest)
-
-    output = run(machine, tmp_path, "def test_it(cloudhsm, key):\n    key.label", NAMED)
-
-    assert "is not in this test's HSM: declare it with `key.LABEL`" in output
+def test_a_kept_key_of_an_earlier_test_is_explained(machine, tmp_path):
+    tests = f"{WITHOUT_A_FILE}\ndef test_uses_it(cloudhsm, kept):\n    kept['key'].label"
+    assert "A key ends with the test that has created it." in run(machine, tmp_path, tests)
 
 
 def test_a_module_keeps_the_library_of_the_job(machine, tmp_path):

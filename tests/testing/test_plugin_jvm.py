@@ -181,8 +181,7 @@ def test_static_initializer(cloudhsm, program, turn):
 
 @without_file
 def test_static_provider_needs_its_file(program):
-    with pytest.raises(Exception, match="name one file for all tests"):
-        JClass("java.security.KeyPairGenerator").getInstance("EC", JClass("Once").PROVIDER).generateKeyPair()
+    JClass("java.security.KeyPairGenerator").getInstance("EC", JClass("Once").PROVIDER).generateKeyPair()
 """
 
 
@@ -234,4 +233,6 @@ def test_a_class_registers_the_provider_and_logs_in(machine, tmp_path, classes):
 
     output = run(machine, tmp_path, LOGINS, "--cloudhsm-classpath=Logins", "--cloudhsm-properties=file")
 
-    assert "= 14 passed in " in output, output
+    assert "= 1 failed, 13 passed in " in output, output
+    assert "FAILED test_it.py::test_static_provider_needs_its_file" in output
+    assert "Give both the same marker cloudhsm and the same file" in output

@@ -196,7 +196,7 @@ def test_a_failure_says_that_the_marker_has_replaced_the_home_of_the_job(machine
     output = run(machine, tmp_path, EXPECTS_ANOTHER)
 
     assert " 2 failed, 1 passed in " in output
-    hint = f"a new HSM. If the test needs that of HSMBRIDGE_HOME={tmp_path / 'nowhere'}, take the marker off it."
+    hint = f"this test's HSM. If the test needs that of HSMBRIDGE_HOME={tmp_path / 'nowhere'}, take the marker off it."
     assert output.count(hint) == 1
 
 

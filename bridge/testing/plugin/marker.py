@@ -111,7 +111,7 @@ def advice_on_marker(item: pytest.Item) -> list[str]:
     of_terminal = _of_terminal(item.config)
     named = [f"{name}={of_terminal[name]}" for name in _CHOOSE_HSM if name in of_terminal]
     other = f"that of {named[0]}" if named else "another, such as one below HOME"
-    return [f"The marker cloudhsm has given this test a new HSM. If the test needs {other}, take the marker off it."]
+    return [f"The marker cloudhsm has chosen this test's HSM. If the test needs {other}, take the marker off it."]
 
 
 def project_variables(request: pytest.FixtureRequest) -> set[str]:

@@ -17,7 +17,8 @@ def test_the_next_hsm_is_sound(cloudhsm, cloudhsm_provider):
 
 @pytest.mark.cloudhsm(hsms=3)
 def test_so_is_one_of_another_shape(cloudhsm, cloudhsm_provider):
-    application.check(cloudhsm)
+    with application.new_session() as session:
+        application.check(cloudhsm, session)
 
 
 def test_the_libraries_that_hsmbridge_has_imported_work(cloudhsm):

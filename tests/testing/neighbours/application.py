@@ -20,20 +20,22 @@ def sign_in_java(algorithm="SHA256withECDSA"):
     return bytes(signature.sign())
 
 
-@functools.cache
-def _session():
+def new_session():
     return pkcs11.lib(os.environ["HSMBRIDGE_PKCS11_LIBRARY"]).get_token().open(user_pin="orders:test-password")
 
 
-def sign_in_python():
-    key = _session().get_key(label="tokens", object_class=pkcs11.ObjectClass.PRIVATE_KEY)
+_kept_session = functools.cache(new_session)
+
+
+def sign_in_python(session=None):
+    key = (session or _kept_session()).get_key(label="tokens", object_class=pkcs11.ObjectClass.PRIVATE_KEY)
     return key.sign(bytes(32), mechanism=pkcs11.Mechanism.ECDSA)
 
 
-def check(cloudhsm):
+def check(cloudhsm, session=None):
     """Use the HSM in each way, and see that it is the test's own, with certificates that are valid today."""
     sign_in_java()
-    sign_in_python()
+    sign_in_python(session)
     assert cloudhsm.operations("tokens")["sign"] == 2
     assert len(cloudhsm.session.random(16)) == 16
     assert cloudhsm.port

@@ -19,13 +19,13 @@ def test_faked_after_the_fixtures(cloudhsm, cloudhsm_provider, fs):
     gc.collect()
 
 
-def test_with_the_options(cloudhsm, fs):
+def test_with_the_options(cloudhsm_provider, fs):
     fs.add_real_file(os.environ["HSMBRIDGE_CA"])
     assert "CERTIFICATE" in Path(os.environ["HSMBRIDGE_CA"]).read_text()
 
     fs.pause()
     with ThreadPoolExecutor() as threads:
-        assert threads.submit(cloudhsm.session.random, 16).result()
+        assert threads.submit(application.sign_in_java).result()
 
 
 @pytest.mark.cloudhsm(as_aws=False)
@@ -37,9 +37,14 @@ def test_fails_to_read_a_file(fs, cloudhsm):
     Path(os.environ["HSMBRIDGE_CA"]).read_text()
 
 
-def test_fails_in_another_thread(fs, cloudhsm):
+def test_python_in_another_thread(fs, cloudhsm):
     with ThreadPoolExecutor() as threads:
-        threads.submit(cloudhsm.session.random, 16).result()
+        assert threads.submit(cloudhsm.session.random, 16).result()
+
+
+def test_fails_with_java_in_another_thread(fs, cloudhsm_provider):
+    with ThreadPoolExecutor() as threads:
+        threads.submit(application.sign_in_java).result()
 
 
 def test_aws(fs, aws_endpoint):

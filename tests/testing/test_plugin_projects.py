@@ -1,0 +1,52 @@
+"""Users' tests in the folder projects. One whose name begins with ``test_fails`` must fail, and every other pass."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from testing.pytest_runs import run
+
+pytestmark = pytest.mark.programs
+
+PROJECTS = Path(__file__).with_name("projects")
+
+
+@pytest.fixture
+def output_of(machine, tmp_path):
+    def run_project(name, *options):
+        shutil.copy(PROJECTS / "hsmbridge.properties", tmp_path)
+        tests = (PROJECTS / f"{name}.py").read_text()
+
+        output = run(machine, tmp_path, tests, *options)
+
+        failed = re.findall(r"(?m)^(?:FAILED|ERROR) \S+?::(\w+)", output)
+        assert failed == re.findall(r"def (test_fails\w+)", tests), output
+        assert re.search(r" \d+ passed in ", output), output
+        return output
+
+    return run_project
+
+
+def test_python_creates_finds_and_uses_keys(output_of):
+    assert "Nothing was used that AWS is known to refuse." in output_of("keys")
+
+
+def test_a_test_finds_nothing_of_an_earlier_one(output_of):
+    assert "fails this run" not in output_of("rollback")
+
+
+def test_wider_scopes_keep_their_keys_and_their_cluster(output_of):
+    output = output_of("scopes", "--cloudhsm-properties=hsmbridge.properties", "--cloudhsm-fail-on=never")
+    assert "open a new session in this test" in output
+
+
+def test_a_patch_is_lifted_or_named(output_of):
+    assert re.search(r"these patches have reached it: \S*ec.generate_private_key\.", output_of("patched"))
+
+
+@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.soak)])
+def test_libraries_need_no_more_files_or_memory(machine, output_of, count):
+    machine.environment["TESTS"] = str(count)
+    assert f" {count + 1} passed" in output_of("libraries")
