@@ -11,11 +11,12 @@ import builtins
 import functools
 import sys
 import threading
-from collections.abc import Callable, Generator, Iterable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections import defaultdict
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
 from importlib.machinery import SourceFileLoader
-from itertools import chain, compress
-from operator import is_not
+from itertools import chain
+from operator import call, is_, itemgetter
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -43,25 +44,32 @@ def remember(names: Iterable[str]) -> None:
 
 
 class _Watch:
-    """The members of libraries that hsmbridge may use. Comparing all of a module would slow each signature down."""
+    """The members of libraries that hsmbridge's code names. Comparing all of a module would slow each signature down."""
 
     def __init__(self) -> None:
-        own = {name: module for name, module in list(sys.modules.items()) if name.startswith("bridge.")}
-        names = set[str]().union(*map(_names_in_module, own))
-        used = [builtins, *(each for module in own.values() for each in list(vars(module).values()))]
-        owners = {id(each): each for each in used if id(each) in _originals}.values()
-        members = [(owner, replaceable) for owner in owners if (replaceable := _replaceable(owner, names))]
+        named: defaultdict[int, dict[str, object]] = defaultdict(dict)
+        for name, module in list(sys.modules.items()):
+            if name.startswith("bridge."):
+                for owner in _originals.keys() & map(id, [builtins, *vars(module).values()]):
+                    named[owner] |= _replaceable(owner, _names_in_module(name))
+        owners = [(_originals[owner][0], members) for owner, members in named.items() if members]
 
-        self._members = [(owner, *member) for owner, replaceable in members for member in replaceable.items()]
-        self._originals = [original for *_, original in self._members]
-        self._getters = [vars(owner).get for owner, _ in members]
-        self._names = [list(replaceable) for _, replaceable in members]
+        self._members = [(owner, *member) for owner, members in owners for member in members.items()]
+        self._namespaces = [vars(owner) for owner, _ in owners]
+        # For only one name, itemgetter would return no tuple.
+        self._getters = [itemgetter(*members, min(members)) for _, members in owners]
+        self._values = list(self._values_in([members for _, members in owners]))
+
+    def _values_in(self, namespaces: Iterable[Mapping[str, object]]) -> Iterator[object]:
+        return chain.from_iterable(map(call, self._getters, namespaces, strict=True))
 
     def patches(self) -> list[tuple[Any, str, object]]:
         """Return the owner, the name and the original of each member that is replaced or deleted."""
-        # This runs for each call of the provider, so the loops are Python's own. A mock would record an `==`.
-        present = chain.from_iterable(map(map, self._getters, self._names, strict=True))
-        return list(compress(self._members, map(is_not, present, self._originals, strict=True)))
+        with suppress(KeyError):
+            # This runs for each call of the provider, so the loops are Python's own. A mock would record an `==`.
+            if all(map(is_, self._values_in(self._namespaces), self._values, strict=True)):
+                return []
+        return [(owner, name, value) for owner, name, value in self._members if vars(owner).get(name) is not value]
 
 
 _watch = functools.cache(_Watch)
@@ -77,9 +85,9 @@ def _names_in(code: CodeType) -> set[str]:
     return set(code.co_names).union(*(_names_in(each) for each in code.co_consts if isinstance(each, CodeType)))
 
 
-def _replaceable(owner: object, names: set[str]) -> dict[str, object]:
+def _replaceable(owner: int, names: set[str]) -> dict[str, object]:
     """Return functions, classes and texts. Other members are a module's own state, such as ``sys.stdout``."""
-    _, members = _originals[id(owner)]
+    _, members = _originals[owner]
     public = {name: members[name] for name in names & members.keys() if not name.startswith("_")}
     return {name: value for name, value in public.items() if callable(value) or isinstance(value, str | classmethod)}
 

@@ -104,7 +104,7 @@ def further_test(way: str, keys: int = 0, *, strict: bool = False) -> Task:
 def with_fixture(name: str) -> Task:
     """Return a test of pytest with one of its fixtures. That of ``aws_endpoint`` creates a key in KMS."""
     test = {"cloudhsm": "test_session", "cloudhsm_provider": "test_provider", "aws_endpoint": "test_endpoint"}[name]
-    return Task(f"further test, {name}, strict", _prepare_pytest, (True, 0, test))
+    return Task(f"further test, fixture {name}", _prepare_pytest, (True, 0, test))
 
 
 def with_twin(way: str, keys: int, *, strict: bool = False) -> tuple[Task, Task]:

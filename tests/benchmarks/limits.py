@@ -91,8 +91,8 @@ BY_DEFAULT = {
     "further_tests": [
         time_at_most(1.6, *with_twin("TemporaryHsm", 300)),
         time_at_most(2.0, *with_twin("TemporaryHsm", 300, strict=True)),
-        time_at_most(1.65, *with_twin("pytest", 300)),
-        time_at_most(2.4, *with_twin("pytest", 300, strict=True)),
+        time_at_most(1.4, *with_twin("pytest", 300)),
+        time_at_most(1.4, *with_twin("pytest", 300, strict=True)),
     ],
 }
 

@@ -16,7 +16,7 @@ def pytest_runtestloop(session: pytest.Session) -> bool:
     for line in sys.stdin:
         began = time.perf_counter()
         for _ in range(int(line)):
-            item.ihook.pytest_runtest_protocol(item=item, nextitem=None)
+            item.ihook.pytest_runtest_protocol(item=item, nextitem=item.parent)  # wider fixtures stay
         if session.testsfailed:
             break
         print(f"\nseconds {time.perf_counter() - began}", flush=True)
