@@ -14,18 +14,28 @@ from bridge.cluster.operation_counts import COUNT_FILES
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.state.checkpoints import CheckpointStack, Level
 from bridge.engine.state.membership import Membership, Power
+from bridge.locate.rules import RULES
+from bridge.server import home_lock, metrics
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import AS_AWS
-from bridge.store.home.hsms import hsm_folders, keep_files, remove_files
+from bridge.store.disk.layout import AS_AWS, GENERATION
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.home import stored_counts
+from bridge.store.home.hsms import HSMS, hsm_folders, keep_files, remove_files
 from bridge.store.home.opening import read_master_key
-from bridge.store.home.presence import revoke_logins
+from bridge.store.home.presence import LOGINS, revoke_logins
 from bridge.store.home.snapshots import Snapshot, Snapshots
 from bridge.system.closing import close_on_error
-from bridge.system.files import OWNER_ONLY
+from bridge.system.files import OWNER_ONLY, remove_folder
+from bridge.testing.temporary_folder import stop_daemons
 
-_FILES = (AS_AWS, *COUNT_FILES)
+_OF_CLUSTER = (AS_AWS, *COUNT_FILES)
 """The beginnings of the names of a home's files that hold state of its cluster."""
+
+_OF_HSMS = {DATABASE, f"{DATABASE}-wal", f"{DATABASE}-shm", GENERATION, HSMS, LOGINS, stored_counts.FOLDER}
+_OF_DAEMON = {home_lock.LOCK, home_lock.RECORD, metrics.FILE, metrics.SESSIONS, f"{metrics.SESSIONS}.new"}
+_IN_USE = {*_OF_HSMS, *_OF_DAEMON, *(RULES[f"file.{name}"] for name in ("socket", "port", "test_identity"))}
+"""The files and folders that programs keep open."""
 
 _FIRST_LEVEL = Level(1)
 """That of the first checkpoint that a home ever has."""
@@ -45,9 +55,9 @@ class Checkpoints:
     and faults on every HSM, and brings back the same HSMs. Keys keep their handles, and no handle is used again.
     The logins of the users that it removes end, and no restore brings them back.
 
-    These stay as they are: other logins, the counts for the report, the configuration files of clients, the records of
-    AWS's API, and the audit log, except for :meth:`rewind`. A session gets its session keys back only if their owner is
-    logged in to it.
+    These stay as they are: other logins, the counts for the report, and the records of AWS's API. Only :meth:`rewind`
+    undoes the changes of the audit log, and of the home's other files. A session gets its session keys back only if
+    their owner is logged in to it.
 
     All methods raise as :func:`bridge.store.open_home`.
     """
@@ -101,7 +111,7 @@ class Checkpoints:
         return removed
 
     def rewind(self, *, has_sessions: bool) -> set[int]:
-        """Return to the last checkpoint that was saved, and keep it. Unlike :meth:`restore`, shorten the audit logs.
+        """Return to the last checkpoint that was saved, and keep it. The home keeps no trace of what came after.
 
         Args:
             has_sessions: whether a session may have session keys. Telling it makes every program read the HSMs again.
@@ -115,6 +125,8 @@ class Checkpoints:
         with self._locked():
             for hsm, snapshot in self._hsms_of(self._checkpoints[-1]):
                 hsm.rewind_audit(snapshot)
+            _remove_folders(self._home)
+            _write_files(self._home, self._checkpoints[-1].files)
             removed = self._return_to(self._checkpoints[-1])
             if has_sessions:
                 self._announce([*self._levels[:-1], Level(self._next_revision())])
@@ -170,7 +182,7 @@ class Checkpoints:
         for hsm, snapshot in self._hsms_of(checkpoint):
             removed |= hsm.rewind(snapshot)
         self._restore_memberships(checkpoint)
-        self._write_files(checkpoint.files)
+        _write_files(self._home, checkpoint.files, _OF_CLUSTER)
         users = {user for folder in checkpoint.hsms for user in self._hsms[folder].users}
         revoke_logins(self._home, except_of=users)
 
@@ -205,14 +217,6 @@ class Checkpoints:
             hsm.put(stack)
         self._levels = list(levels)
 
-    def _write_files(self, files: Mapping[str, bytes]) -> None:
-        present = _read_files(self._home)
-        for name in present.keys() - files.keys():
-            (self._home / name).unlink()
-        for name, content in files.items() - present.items():
-            (self._home / name).touch(OWNER_ONLY)
-            (self._home / name).write_bytes(content)
-
 
 def first_checkpoint(home: Path, hsms: Mapping[Path, Snapshot]) -> Checkpoint:
     """Return the checkpoint of a new copy of a home, without opening its HSMs: most tests never go back.
@@ -224,8 +228,33 @@ def first_checkpoint(home: Path, hsms: Mapping[Path, Snapshot]) -> Checkpoint:
     return Checkpoint(hsms, _read_files(home))
 
 
-def _read_files(home: Path) -> dict[str, bytes]:
-    return {name: (home / name).read_bytes() for name in os.listdir(home) if name.startswith(_FILES)}
+def _entries(home: Path) -> list[os.DirEntry[str]]:
+    return [entry for entry in os.scandir(home) if entry.name not in _IN_USE]
+
+
+def _read_files(home: Path, beginnings: tuple[str, ...] = ("",)) -> dict[str, bytes]:
+    chosen = [entry for entry in _entries(home) if entry.name.startswith(beginnings)]
+    return {entry.name: Path(entry).read_bytes() for entry in chosen if entry.is_file(follow_symlinks=False)}
+
+
+def _write_files(home: Path, files: Mapping[str, bytes], beginnings: tuple[str, ...] = ("",)) -> None:
+    present = _read_files(home, beginnings)
+    for name in present.keys() - files.keys():
+        (home / name).unlink()
+    for name, content in files.items() - present.items():
+        if name.startswith(beginnings):
+            (home / name).touch(OWNER_ONLY)
+            (home / name).write_bytes(content)
+
+
+def _remove_folders(home: Path) -> None:
+    """Remove all that is not a plain file. A folder may be a further home with a daemon."""
+    for entry in _entries(home):
+        if entry.is_dir(follow_symlinks=False):
+            stop_daemons(Path(entry))
+            remove_folder(Path(entry))
+        elif not entry.is_file(follow_symlinks=False):
+            os.unlink(entry)
 
 
 def _is_same_place(one: Membership, other: Membership) -> bool:

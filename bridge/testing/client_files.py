@@ -71,7 +71,7 @@ class ClientFiles:
         folder = self._outside.enter_context(folder_for_programs(self._home))
         return install_library(folder, self._home, self._open_endpoint)
 
-    def files(self, properties: Properties, *, at_chosen_paths: bool, with_library: bool = True) -> Files:
+    def files(self, properties: Properties, *, at_chosen_paths: bool) -> Files:
         """Return the machine's files; none unless the properties ask for them, and no library if there is none.
 
         Raises:
@@ -82,7 +82,7 @@ class ClientFiles:
             return {}
 
         files = certificate_files(self._home)
-        if with_library and has_library():
+        if has_library():
             plain = self._outside.enter_context(with_plain_path(self.library.parent))
             files |= library_files(self._home, plain / self.library.name)
             files[LIBRARY] = self.library

@@ -6,7 +6,6 @@ Calls and their results are pickled, and pass through the standard streams, whic
 
 from __future__ import annotations
 
-import copyreg
 import os
 import signal
 import subprocess
@@ -16,8 +15,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from pickle import UnpicklingError, dumps, load
-from types import MappingProxyType
-from typing import Any, cast, override
+from typing import cast, override
 
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
@@ -121,16 +119,10 @@ def _serve(home: Path, port: int, clusters: str) -> None:
     serve_in_threads(home)
 
 
-def _as_dictionary(attributes: MappingProxyType[object, object]) -> Any:
-    return dict, (dict(attributes),)
-
-
 def _main() -> None:
     hide_variables()
     forget_secrets()
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is for the tests, or their debugger
-
-    copyreg.pickle(MappingProxyType, _as_dictionary)
 
     # Under other descriptors, so that no library waits for standard input, or prints into an answer.
     requests = os.fdopen(os.dup(sys.stdin.fileno()), "rb")

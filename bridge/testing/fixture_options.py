@@ -37,4 +37,6 @@ OPTIONS = {
 }
 """All settings of the pytest plugin, with their help."""
 
+INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
+
 FIXTURES = frozenset({"cloudhsm", "cloudhsm_provider", "aws_endpoint"})

@@ -10,7 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Unpack
 
-from bridge.client.machine_files import LIBRARY, Files
+from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
@@ -21,7 +21,7 @@ from bridge.properties.reading import read_properties
 from bridge.store.home.accepted_findings import set_accepted
 from bridge.system.files import make_private_folder
 from bridge.testing.checks import Check, report_at_close, require_passable
-from bridge.testing.client_files import ClientFiles
+from bridge.testing.client_files import ClientFiles, has_library, with_plain_path
 from bridge.testing.daemon_process import DaemonProcess
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
@@ -30,6 +30,7 @@ from bridge.testing.policy import Policy
 from bridge.testing.run_report import build_report, observations_in
 from bridge.testing.templates import fill_home, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder
+from bridge.twin.chosen_paths import ChosenPaths
 
 if TYPE_CHECKING:
     from bridge.testing.network_access import Endpoint
@@ -40,7 +41,8 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of ``admin_user``.
     ``checkpoints`` go back to other states than the first. ``twin_summary`` has the lines that say what was understood
-    of a twin's files. ``parts`` has what ends with the HSM.
+    of a twin's files. ``parts`` has what ends with the HSM. ``paths`` are the properties that choose where
+    :attr:`files` go; a test in another working directory reads them anew.
     """
 
     admin_user = FIRST_ADMIN
@@ -68,6 +70,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
                 :func:`require_passable`.
         """
         self.properties = read_properties(shape.get("properties"))
+        self.paths = self.properties
         self.policy = Policy.of(self.properties).overridden(fail_on, accept, expect)
         self.strictness = strictness_of_shape(shape)
         require_passable(self.policy.declarations.accepted, self.strictness)
@@ -146,19 +149,38 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         return self._client.library
 
     @cached_property
-    def files(self) -> Files:
-        """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
-        # Here the library needs a daemon in a further process, which would slow every test down.
-        with_library = self.properties.names_pkcs11
-        files = dict(self._client.files(self.properties, at_chosen_paths=True, with_library=with_library))
-        if LIBRARY in files:
-            # A process that has loaded a library keeps it for that path, and the next test has another HSM.
-            files[LIBRARY] = self._client.library
-        return files
-
-    @cached_property
     def _client(self) -> ClientFiles:
         return self.parts.enter_context(closing(ClientFiles(self.home, lambda: self._endpoint)))
+
+    @cached_property
+    def files(self) -> Files:
+        """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
+        return self._files(lambda: self.pkcs11_library, at_chosen_paths=True)
+
+    def _files(self, library: Callable[[], Path], *, at_chosen_paths: bool) -> Files:
+        if not self.properties.wants_files:
+            return {}
+
+        files = certificate_files(self._plain_home)
+        if self.properties.names_pkcs11 and has_library():  # only then, because the library needs a daemon
+            path = library()
+            files |= library_files(path.parent, path)
+        if not at_chosen_paths:
+            return files
+
+        self._chosen_paths.close()
+        placed = dict(self._chosen_paths.enter_context(closing(ChosenPaths(self.paths))).place(files))
+        if LIBRARY in files:
+            placed[LIBRARY] = files[LIBRARY]  # a process that has loaded a library keeps it for that path
+        return placed
+
+    @cached_property
+    def _plain_home(self) -> Path:
+        return self.parts.enter_context(with_plain_path(self.home))
+
+    @cached_property
+    def _chosen_paths(self) -> ExitStack:
+        return self.parts.enter_context(ExitStack())
 
     def reset(self) -> None:
         """Make the HSM as it was when it was new. Sessions stay logged in; see :class:`Checkpoints` for details."""

@@ -44,7 +44,7 @@ def remember(names: Iterable[str]) -> None:
 
 
 class _Watch:
-    """The members of libraries that hsmbridge's code names. Comparing all of a module would slow each signature down."""
+    """The members of libraries that hsmbridge's code names. Comparing all would slow each signature down."""
 
     def __init__(self) -> None:
         named: defaultdict[int, dict[str, object]] = defaultdict(dict)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import copyreg
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from types import MappingProxyType
 from typing import Any, override
 
 from bridge.cluster import Cluster
@@ -47,8 +49,13 @@ class ProcessSession(ForwardingSession):
         self._process.tell(_end, self._home)
 
 
+def _as_dictionary(attributes: MappingProxyType[object, object]) -> Any:
+    return dict, (dict(attributes),)
+
+
 def _cluster(home: str) -> Cluster:
     if home not in _clusters:
+        copyreg.pickle(MappingProxyType, _as_dictionary)  # for the results
         _clusters[home] = Cluster(Path(home))
     return _clusters[home]
 

@@ -81,6 +81,22 @@ def test_it(cloudhsm):
     LIBRARY.get_token()
 """
 
+WITH_AND_WITHOUT = """import pytest
+
+
+def test_without_an_hsm():
+    pass
+
+
+def test_with_one(cloudhsm, cloudhsm_provider):
+    cloudhsm.create_key("receipts", "ec secp256r1")
+
+
+@pytest.mark.cloudhsm
+def test_marked():
+    pass
+"""
+
 
 @pytest.fixture(scope="module")
 def python() -> Path:
@@ -95,21 +111,20 @@ def python() -> Path:
     return folder / "bin/python"
 
 
-@pytest.fixture(scope="module")
-def older_pytest(python) -> Path:
-    """A folder for PYTHONPATH with pytest 9.1. With 9.2, pytest-forked 1.7.5 fails every test, even without an HSM."""
-    folder = ROOT / "build/neighbours/older-pytest"
+def older_pytest(python: Path, version: str) -> str:
+    """Return a folder for PYTHONPATH with another release of pytest."""
+    folder = ROOT / f"build/neighbours/pytest-{version}"
     with exclusive(folder):
         if not (folder / "pytest").exists():
-            install = [python, "-m", "pip", "install", "--quiet", "--no-deps", "--target", folder, "pytest~=9.1.0"]
-            subprocess.run(install, check=True)
-    return folder
+            install = [python, "-m", "pip", "install", "--quiet", "--no-warn-conflicts", "--target", folder]
+            subprocess.run([*install, f"pytest~={version}.0"], check=True)
+    return str(folder)
 
 
 @pytest.fixture
-def forked(machine, older_pytest):
-    """The options that load pytest-forked and pytest-xdist alone."""
-    machine.environment["PYTHONPATH"] = str(older_pytest)
+def forked(machine, python):
+    """The options that load pytest-forked and pytest-xdist alone. With pytest 9.2, the first fails every test."""
+    machine.environment["PYTHONPATH"] = older_pytest(python, "9.1")
     return only(machine, "pytest_forked", "xdist")
 
 
@@ -185,6 +200,20 @@ def test_an_older_pytest_takes_the_types_of_toml_too(machine, tmp_path, python, 
     (tmp_path / "pytest.toml").write_text("[pytest]\ncloudhsm_hsms = 3")
     tests = "def test_it(cloudhsm):\n    assert len(cloudhsm.session.hsms()) == 3"
     assert " 1 passed in " in run(machine, tmp_path, tests, *forked, python=python)
+
+
+@pytest.mark.parametrize("version", ["6.2", "7.3", "7.4", "8.4"])
+def test_an_old_pytest_works_or_is_named(machine, tmp_path, python, version):
+    machine.environment["PYTHONPATH"] = older_pytest(python, version)
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncloudhsm_accept = hkdf=A probe")
+
+    output = run(machine, tmp_path, WITH_AND_WITHOUT, *only(machine), "--cloudhsm-hsms=3", "-Wignore", python=python)
+
+    if version >= "7.4":
+        assert " 3 passed in " in output, output
+    else:
+        assert " 1 passed, 2 errors in " in output, output
+        assert f"hsmbridge needs pytest 7.4 or newer, and this is {version}." in output
 
 
 @pytest.mark.parametrize("workers", ["0", "2"])

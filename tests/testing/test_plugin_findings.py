@@ -217,10 +217,9 @@ def test_uses(cloudhsm):
     cloudhsm.session.record_finding("hkdf")
     reported = cloudhsm.report()["uses"]
     assert "hkdf" in [name for name, *_ in reported]
-    assert cloudhsm.uses() == reported
 
     cloudhsm.close()
-    assert cloudhsm.uses() == reported
+    assert cloudhsm.report()["uses"] == reported
 """
 
 

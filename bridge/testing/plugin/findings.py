@@ -8,15 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import parse_reasons
 from bridge.production.judge import FailOn
 from bridge.properties.reading import read_properties
 from bridge.testing.checks import Check, require_passable
 from bridge.testing.fixture_options import POLICY
+from bridge.testing.plugin import settings
 from bridge.testing.plugin.remedies import advice_on_switches, for_pytest
-from bridge.testing.plugin.settings import configured, given, in_file, markers_of, reading_files, shape_of
 from bridge.testing.policy import Policy
 from bridge.testing.templates import strictness_of_shape
 
@@ -29,27 +28,25 @@ def configured_policy(config: pytest.Config, file: Path | None) -> Policy:
     """
     of_file = Policy.of(read_properties(file))
     return of_file.overridden(
-        configured(config, "fail_on"), _configured(config, "accept"), _configured(config, "expect")
+        settings.configured(config, "fail_on"), _configured(config, "accept"), _configured(config, "expect")
     )
 
 
 def policy_of(config: pytest.Config, item: pytest.Item | None) -> Policy:
     """Return what fails a test, and what it declares; for None, the same for code outside all tests."""
-    shape = shape_of(config, item)
-    try:
-        with reading_files(config, item):
+    shape = settings.shape_of(config, item)
+    with settings.without_traceback():
+        with settings.reading_files(config, item):
             policy = configured_policy(config, shape.get("properties"))
-        for marker in markers_of(item):
+        for marker in settings.markers_of(item):
             policy = policy.overridden(*map(marker.kwargs.get, POLICY))
         require_passable(policy.declarations.accepted, strictness_of_shape(shape))
-    except HsmError as error:
-        raise pytest.fail.Exception(error.message, pytrace=False) from None
     return policy
 
 
 def _configured(config: pytest.Config, verb: str) -> dict[str, str]:
-    from_options = given(config, f"cloudhsm_{verb}") or ()
-    return parse_reasons([*in_file(config, verb), *from_options])
+    from_options = settings.given(config, f"cloudhsm_{verb}") or ()
+    return parse_reasons([*settings.in_file(config, verb), *from_options])
 
 
 def _marker(verb: str, names: Sequence[str]) -> str:

@@ -9,33 +9,25 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, override
 
-from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files
+from bridge.client.machine_files import Files
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Session
 from bridge.engine.findings.observations import Observation
 from bridge.engine.state.membership import Power
-from bridge.production.report_file import JsonObservations, observations_as_json
 from bridge.server.control import stop
 from bridge.testing import process_sessions
-from bridge.testing.client_files import has_library, with_plain_path
 from bridge.testing.daemon_process import DaemonProcess
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.keys.hsm_with_keys import HsmWithKeys
-from bridge.testing.network_access import Endpoint
 from bridge.testing.patches import require_real_files, unpatched_call
 from bridge.testing.plugin.libraries import Libraries
 from bridge.testing.run_report import observations_in
-from bridge.twin.chosen_paths import ChosenPaths
 
 
 class TestHsm(HsmWithKeys):
-    """The type of the fixture ``cloudhsm``. Tests with the same kind of cluster share it, one after another.
-
-    Attributes:
-        paths: the properties that choose the paths of the files. Those begin in the present working directory.
-    """
+    """The type of the fixture ``cloudhsm``. Tests with the same kind of cluster share it, one after another."""
 
     __test__ = False  # for modules that import the type
 
@@ -44,13 +36,10 @@ class TestHsm(HsmWithKeys):
     ) -> None:
         """Create it with the options of :class:`TemporaryHsm`. Closing ``chosen_paths`` removes the files there."""
         __tracebackhide__ = True  # --showlocals would print passwords
-        # Each test has its own declarations, which the plugin checks and applies.
         super().__init__(folder, **options)
-        self.paths = self.properties
         self._process = process
         self._libraries = libraries
         self._chosen_paths = chosen_paths
-        self._plain_home = self.parts.enter_context(with_plain_path(self.home))
         self.parts.callback(process.tell, process_sessions.close_cluster, str(self.home))
 
     @cached_property
@@ -66,37 +55,13 @@ class TestHsm(HsmWithKeys):
         """A PKCS#11 library for this HSM, without sessions or a login. Windows has none."""
         return self._libraries.lend(self.home, self._endpoint)
 
-    @cached_property
-    @override
-    @unpatched_call
-    def files(self) -> Files:
-        """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
-        return self._files(lambda: self.pkcs11_library, at_chosen_paths=True)
-
     def files_outside_tests(self, *, at_chosen_paths: bool) -> Files:
-        """Return the same for modules and wider fixtures, whose library keeps its sessions and its connections."""
+        """Return :attr:`files` for modules and wider fixtures, whose library keeps its sessions and its connections."""
         return self._files(lambda: self._shared_library, at_chosen_paths=at_chosen_paths)
 
     @cached_property
     def _shared_library(self) -> Path:
         return self._libraries.install(self.home, self._endpoint)
-
-    def _files(self, library: Callable[[], Path], *, at_chosen_paths: bool) -> Files:
-        if not self.properties.wants_files:
-            return {}
-
-        files = certificate_files(self._plain_home)
-        if self.properties.names_pkcs11 and has_library():  # only then, because the library needs a daemon
-            path = library()
-            files |= library_files(path.parent, path)
-        if not at_chosen_paths:
-            return files
-
-        self._chosen_paths.close()
-        placed = dict(self._chosen_paths.enter_context(closing(ChosenPaths(self.paths))).place(files))
-        if LIBRARY in files:
-            placed[LIBRARY] = files[LIBRARY]  # a process that has loaded a library keeps it for that path
-        return placed
 
     @override
     def drill(self, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
@@ -109,21 +74,13 @@ class TestHsm(HsmWithKeys):
         """Return what programs have done; with ``take``, count anew from here."""
         return observations_in(self.home, take=take)
 
-    def uses(self) -> JsonObservations:
-        """Return the same as the report's JSON has it."""
-        return observations_as_json(self.observations())
-
     @override
     @unpatched_call
-    def close(self) -> None:
+    def _close(self, thrown: BaseException | None) -> None:
         """Switch the HSM off for the rest of the test, and stop its daemon."""
         stop(self.home)
         with closing(Cluster(self.home)) as cluster, cluster.exclusive_access():
             hsm_lifecycle.update_membership(hsm_lifecycle.existing_hsms(cluster), power=Power.OFF)
-
-    @override
-    def __exit__(self, *_: object) -> None:
-        self.close()
 
     def end_test(self) -> None:
         """Forget what belongs to the last test, and stop a daemon that its programs have started."""
@@ -142,11 +99,8 @@ class TestHsm(HsmWithKeys):
             self._process.tell(int)  # a process that is being killed has its lock for a moment
             self._endpoint = self._serve(self.port)
 
-    @override
-    @unpatched_call
-    def _serve(self, port: int) -> Endpoint:
-        return super()._serve(port)
-
+    _files = unpatched_call(TemporaryHsm._files)
+    _serve = unpatched_call(TemporaryHsm._serve)
     reset = unpatched_call(TemporaryHsm.reset)
     operations = unpatched_call(TemporaryHsm.operations)
     fault = unpatched_call(TemporaryHsm.fault)

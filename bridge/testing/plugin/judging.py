@@ -99,23 +99,15 @@ def _new_findings(item: pytest.Item) -> str:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Fail a test for its findings, and for those of its set-up. pytest does not get here if the test raises."""
-    _fail_for_findings(item)
+    if _CHECK in item.stash and (findings := _new_findings(item)):
+        item.stash[_RAISED] = findings
+        pytest.fail(findings, pytrace=False)
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Report the findings of a test's teardown as an error, because its result is out by then."""
-    _fail_for_findings(item)
-
-
-def _fail_for_findings(item: pytest.Item) -> None:
-    if _CHECK not in item.stash:
-        return
-
-    findings = _new_findings(item)
-    if findings:
-        item.stash[_RAISED] = findings
-        pytest.fail(findings, pytrace=False)
+    pytest_runtest_call(item)
 
 
 @pytest.hookimpl(hookwrapper=True, specname="pytest_runtest_call")
@@ -173,24 +165,18 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
 @unpatched_call
 def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
     """Add the findings to a test's own error, the options that help, and what else the HSM saw."""
-    from bridge.testing.plugin.neighbours import advice_on_plugins
-    from bridge.testing.plugin.remedies import (
-        advice_after,
-        advice_on_library,
-        advice_on_patches,
-        for_pytest,
-        messages_of,
-    )
+    from bridge.testing.plugin import neighbours, remedies
 
     lines = findings.splitlines()
     if call.excinfo is not None:
-        advice = [*advice_after(call.excinfo.value), *advice_on_plugins(call.excinfo.value), *advice_on_patches()]
+        error = call.excinfo.value
+        advice = [*remedies.advice_after(error), *neighbours.advice_on_plugins(error), *remedies.advice_on_patches()]
         lines += [line for line in advice if line not in lines]
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:
-        lines += advice_on_library(item.stash[PROPERTIES], report.longreprtext)
-    clues = item.stash[_CHECK].clues(messages_of(call.excinfo.value) if call.excinfo else "")
-    text = "\n\n".join(filter(None, ["\n".join(lines), for_pytest(clues)]))
+        lines += remedies.advice_on_library(item.stash[PROPERTIES], report.longreprtext)
+    clues = item.stash[_CHECK].clues(remedies.messages_of(call.excinfo.value) if call.excinfo else "")
+    text = "\n\n".join(filter(None, ["\n".join(lines), remedies.for_pytest(clues)]))
     if not text:
         return
 

@@ -15,6 +15,7 @@ from bridge.cluster import clusters_from_environment
 from bridge.engine import HsmError
 from bridge.jvm import host
 from bridge.jvm.signals import handle_signals
+from bridge.properties.settings import NO_PROPERTIES
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.patches import unpatched_call
 from bridge.testing.plugin.java_sessions import JavaSessions
@@ -30,25 +31,18 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
     """
 
     def __init__(
-        self,
-        hsm: TemporaryHsm,
-        class_path: Sequence[str],
-        lasting: LastingHsm | None = None,
-        *,
-        has_file: bool = False,
-        is_marked: bool = False,
+        self, hsm: TemporaryHsm, class_path: Sequence[str], lasting: LastingHsm | None = None, is_marked: bool = False
     ) -> None:
         """Prepare the loan.
 
         Args:
             lasting: it keeps Java's sessions for later tests; None for an HSM of the project's own.
-            has_file: whether the test has hsmbridge.properties.
             is_marked: whether to replace a provider that the project has registered for the default HSM.
         """
         self._hsm = hsm
         self._class_path = class_path
         self._lasting = lasting
-        self._has_file = has_file
+        self._has_file = hsm.properties is not NO_PROPERTIES
         self._is_marked = is_marked
         self._java: Any = None
         self._provider: Any = None

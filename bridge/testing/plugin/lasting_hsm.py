@@ -2,43 +2,20 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
-from collections.abc import Mapping
 from contextlib import closing, suppress
 from functools import cached_property
-from pathlib import Path
-from typing import NamedTuple, override
+from typing import override
 
 from bridge.engine.findings.observations import Observation
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.locate.rules import RULES
-from bridge.server import home_lock, metrics
-from bridge.store.disk.layout import GENERATION
-from bridge.store.disk.sqlite import DATABASE
-from bridge.store.home import stored_counts
-from bridge.store.home.hsms import HSMS
-from bridge.store.home.presence import LOGINS
+from bridge.server import metrics
 from bridge.system import real_time
-from bridge.system.files import OWNER_ONLY, remove_folder
-from bridge.testing.network_access import CERTIFICATES
 from bridge.testing.plugin.fixture_hsm import TestHsm
 from bridge.testing.plugin.java_sessions import JavaSessions
-from bridge.testing.temporary_folder import stop_daemons
-
-_OF_HSMS = {DATABASE, f"{DATABASE}-wal", f"{DATABASE}-shm", GENERATION, HSMS, LOGINS, stored_counts.FOLDER}
-_OF_DAEMON = {home_lock.LOCK, home_lock.RECORD, metrics.FILE, metrics.SESSIONS, f"{metrics.SESSIONS}.new", CERTIFICATES}
-_IN_USE = {*_OF_HSMS, *_OF_DAEMON, RULES["file.socket"], RULES["file.port"]}
 
 _DISCONNECT_SECONDS = 0.5
 _PAUSE_SECONDS = 0.0002
-
-
-class _Level(NamedTuple):
-    """A checkpoint: the scope that it lasts for, and the home's files by name."""
-
-    scope: object
-    files: Mapping[str, bytes]
 
 
 class LastingHsm(Locking):
@@ -51,7 +28,7 @@ class LastingHsm(Locking):
     def __init__(self, hsm: TestHsm, *, is_first: bool) -> None:
         self.hsm = hsm
         self.is_first = is_first
-        self._levels: list[_Level] = []
+        self._scopes: list[object] = []  # for each checkpoint, the scope that it lasts for
         self._ended = set[object]()
         self._traffic = 0
         self._connections = 0
@@ -94,22 +71,22 @@ class LastingHsm(Locking):
         """Add a checkpoint, unless nothing has happened."""
         if self.is_used:
             self.hsm.checkpoints.save()
-            self._levels.append(_Level(scope, _read_files(self.hsm.home)))
+            self._scopes.append(scope)
             self._connections = self._scalar(metrics.Scalar.CONNECTIONS)
             self.is_used = False
 
     def end_scope(self, scope: object) -> None:
         """Drop the checkpoints of a scope. If one that began later goes on, both end together."""
-        if all(level.scope is not scope for level in self._levels):
+        if scope not in self._scopes:
             return
 
         self._ended.add(scope)
-        if self._levels[-1].scope not in self._ended:
-            self.keep(self._levels[-1].scope)
+        if self._scopes[-1] not in self._ended:
+            self.keep(self._scopes[-1])
             return
 
-        while self._levels[-1].scope in self._ended:
-            self._levels.pop()
+        while self._scopes[-1] in self._ended:
+            self._scopes.pop()
             self.hsm.checkpoints.restore()
         self.is_used = True
         self.roll_back()
@@ -120,35 +97,9 @@ class LastingHsm(Locking):
             return
 
         self.hsm.end_test()
-        _restore_files(self.hsm.home, self._levels[-1].files)
         removed = self.hsm.checkpoints.rewind(has_sessions=self._scalar(metrics.Scalar.CONNECTIONS) > 0)
         if "java" in vars(self):
             self.java.rest(removed)
 
         self.hsm.serve_again()
         self.is_used = False
-
-    def close(self) -> None:
-        """Remove the HSM. Closing twice is harmless."""
-        self.hsm.remove()
-
-
-def _read_files(home: Path) -> dict[str, bytes]:
-    entries = [entry for entry in os.scandir(home) if entry.name not in _IN_USE]
-    return {entry.name: Path(entry).read_bytes() for entry in entries if entry.is_file(follow_symlinks=False)}
-
-
-def _restore_files(home: Path, files: Mapping[str, bytes]) -> None:
-    present = _read_files(home)
-    for entry in list(os.scandir(home)):
-        if entry.name in _IN_USE or (entry.name in present and entry.name in files):
-            continue
-        if entry.is_dir(follow_symlinks=False):
-            stop_daemons(Path(entry))
-            remove_folder(Path(entry))
-        else:
-            os.unlink(entry)
-
-    for name, content in files.items() - present.items():
-        (home / name).touch(OWNER_ONLY)
-        (home / name).write_bytes(content)

@@ -9,9 +9,9 @@ from __future__ import annotations
 import ctypes
 import tempfile
 from contextlib import ExitStack
-from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
+from typing import NamedTuple
 
 from bridge.installation import require_unix
 from bridge.testing.client_files import with_plain_path
@@ -20,13 +20,11 @@ from bridge.testing.network_access import Endpoint
 _MAX_LIBRARIES = 8
 
 
-@dataclass(eq=False)
-class _Library:
+class _Library(NamedTuple):
     """A library in a tree of its own. bridge/pkcs11/native/tree/tests.c has the functions of ``native``."""
 
     folder: Path
     native: ctypes.CDLL
-    home: Path
 
 
 class Libraries:
@@ -34,7 +32,7 @@ class Libraries:
 
     def __init__(self, folder: Path) -> None:
         self._parent = folder
-        self._libraries: list[_Library] = []  # the one that was used last comes last
+        self._homes: dict[_Library, Path] = {}  # the one that was used last comes last
         self._outside = ExitStack()
 
     @cached_property
@@ -55,8 +53,8 @@ class Libraries:
     def lend(self, home: Path, endpoint: Endpoint) -> Path:
         """Return a library for an HSM without sessions, a login or a log. Its path stays valid."""
         library = self._choose(home, endpoint)
-        self._mark_as_used(library)
-        library.home = home
+        self._homes.pop(library, None)
+        self._homes[library] = home
         library.native.hsmbridge_start_over()
 
         from bridge.testing.pkcs11_library import configure_library, library_in
@@ -73,26 +71,21 @@ class Libraries:
         return link
 
     def _choose(self, home: Path, endpoint: Endpoint) -> _Library:
-        free = [each for each in self._libraries if not each.native.hsmbridge_has_sessions()]
+        free = [each for each in self._homes if not each.native.hsmbridge_has_sessions()]
         for library in free:
-            if library.home == home:
+            if self._homes[library] == home:
                 return library
-        if len(self._libraries) == _MAX_LIBRARIES:
-            return (free or self._libraries)[0]
+        if len(self._homes) == _MAX_LIBRARIES:
+            return next(iter(free or self._homes))
 
         path = self.install(home, endpoint)
-        self._libraries.append(_Library(path.parents[2], ctypes.CDLL(path), home))
-        return self._libraries[-1]
+        return _Library(path.parents[2], ctypes.CDLL(path))
 
     def disconnect(self) -> None:
         """End the logins that tests have left. A library that is used again connects and logs in by itself."""
-        for library in list(self._libraries):
+        for library in list(self._homes):
             if library.native.hsmbridge_disconnect():
-                self._mark_as_used(library)
-
-    def _mark_as_used(self, library: _Library) -> None:
-        self._libraries.remove(library)
-        self._libraries.append(library)
+                self._homes[library] = self._homes.pop(library)
 
     def close(self) -> None:
         """Remove what lies outside the folder."""

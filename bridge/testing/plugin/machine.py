@@ -13,6 +13,7 @@ from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.production.judge import WITH_KEYS
 from bridge.testing.daemon_process import DaemonProcess
 from bridge.testing.fixture_options import Shape
+from bridge.testing.patches import unpatched_call
 from bridge.testing.plugin.fixture_hsm import TestHsm
 from bridge.testing.plugin.lasting_hsm import LastingHsm
 from bridge.testing.plugin.libraries import Libraries
@@ -55,12 +56,13 @@ class Machine(Locking):
         lasting = self._hsms.pop(kind, None)
         if lasting is None:
             hsm = TestHsm(self._folder, self._process, self._libraries, self.chosen_paths, **logins, **shape)
-            lasting = self._made.enter_context(closing(LastingHsm(hsm, is_first=not self._hsms)))
+            self._made.callback(hsm.remove)
+            lasting = LastingHsm(hsm, is_first=not self._hsms)
         self._hsms[kind] = lasting
 
         # Sessions that last for the whole run are usually those of the first HSM.
         if len(self._hsms) > _MAX_HSMS:
-            self._hsms.pop(next(kind for kind, each in self._hsms.items() if not each.is_first)).close()
+            self._hsms.pop(next(kind for kind, each in self._hsms.items() if not each.is_first)).hsm.remove()
         return lasting
 
     @contextmanager
@@ -78,6 +80,7 @@ class Machine(Locking):
             lasting.is_used = True
             self.roll_back()
 
+    @unpatched_call
     def take_outside(self) -> Counter[Observation]:
         """Return what the HSMs have observed since the last call, except the one that a test has."""
         self._collect()
@@ -92,22 +95,17 @@ class Machine(Locking):
                 has_used_keys = any(each.name in (*WITH_KEYS, "find") for each in observations)
                 self.has_strayed |= has_used_keys and self._lent is not None
 
-    def keep(self, scope: object) -> None:
-        """Let what has happened since the last test stay until :meth:`end_scope`."""
-        self._settle(lambda lasting: lasting.keep(scope))
-
-    def end_scope(self, scope: object) -> None:
-        """Undo what was kept for a scope."""
-        self._settle(lambda lasting: lasting.end_scope(scope))
-
+    @unpatched_call
     def roll_back(self) -> None:
         """Undo what has happened since the last test, and was not kept."""
         self._libraries.disconnect()
         for lasting in self._hsms.values():
             lasting.wait_for_disconnects()
-        self._settle(LastingHsm.roll_back)
+        self.settle(LastingHsm.roll_back)
 
-    def _settle(self, settle: Callable[[LastingHsm], None]) -> None:
+    @unpatched_call
+    def settle(self, settle: Callable[[LastingHsm], None]) -> None:
+        """Keep or undo what has happened to each HSM since the last test."""
         if self._lent is not None:  # a test has asked for a wider fixture in its body, and both end together
             return
 
@@ -116,7 +114,7 @@ class Machine(Locking):
             try:
                 settle(lasting)
             except HsmError, OSError:  # a test has damaged the home, so the next one gets a new HSM
-                self._hsms.pop(kind).close()
+                self._hsms.pop(kind).hsm.remove()
 
     def close(self) -> None:
         """End and remove all that this process has made."""

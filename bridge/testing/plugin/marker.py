@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import Any, TypedDict
+from typing import Any
 
 import pytest
 
@@ -20,13 +20,6 @@ _OWN_HSM = "The marker cloudhsm has given no HSM, because the project has chosen
 VARIABLES = pytest.StashKey[dict[str, str]]()  # those that the test's HSM has set
 _OF_TERMINAL = pytest.StashKey[dict[str, str]]()
 _IS_ALONE = pytest.StashKey[bool]()  # the test has not asked for the fixture
-
-
-class Logins(TypedDict, total=False):
-    """Arguments of :class:`TemporaryHsm`."""
-
-    users: dict[str, str]
-    admin_password: str
 
 
 def _chosen_hsm() -> dict[str, str]:
@@ -124,13 +117,13 @@ def project_variables(request: pytest.FixtureRequest) -> set[str]:
     return set(_FOR_OWN_HOME) - _of_terminal(request.config).keys()
 
 
-def environment_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:
+def environment_logins(request: pytest.FixtureRequest, shape: Any) -> dict[str, Any]:
     """Return the logins of the environment if the marker stands alone: the test's own home may need those variables."""
     from bridge.engine.errors import HsmError
     from bridge.engine.model.passwords import require_password
     from bridge.engine.model.users import FIRST_ADMIN, require_name
 
-    logins = Logins()
+    logins: dict[str, Any] = {}
     if _IS_ALONE not in request.node.stash or "properties" in shape or "twin" in shape:
         return logins
 

@@ -70,7 +70,7 @@ def hsm_for(config: pytest.Config, item: pytest.Item | None, policy: Policy, **l
 
 def take_outside(config: pytest.Config) -> Counter[Observation] | None:
     """Return :meth:`Machine.take_outside`; None if no test has had an HSM."""
-    return unpatched_call(config.stash[MACHINE].take_outside)() if MACHINE in config.stash else None
+    return config.stash[MACHINE].take_outside() if MACHINE in config.stash else None
 
 
 class _Scopes:
@@ -81,7 +81,7 @@ class _Scopes:
 
     def pytest_collection_finish(self) -> None:
         """Keep what modules have done as they were imported."""
-        unpatched_call(self._machine.keep)(None)
+        self._machine.settle(lambda hsm: hsm.keep(None))
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any]:
@@ -91,13 +91,13 @@ class _Scopes:
             return
 
         scope = object()
-        request.addfinalizer(lambda: unpatched_call(self._machine.end_scope)(scope))
+        request.addfinalizer(lambda: self._machine.settle(lambda hsm: hsm.end_scope(scope)))
         yield
-        unpatched_call(self._machine.keep)(scope)
+        self._machine.settle(lambda hsm: hsm.keep(scope))
 
     def pytest_runtest_logfinish(self) -> None:
         """Undo what a test has done through a kept session, also if it has no HSM of its own."""
-        unpatched_call(self._machine.roll_back)()
+        self._machine.roll_back()
 
 
 @pytest.hookimpl(tryfirst=True)

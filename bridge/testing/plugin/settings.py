@@ -12,12 +12,10 @@ import pytest
 
 from bridge.system.path_checks import exists
 from bridge.system.working_directory import in_folder, working_directory
-from bridge.testing.fixture_options import FIXTURES, HELP, POLICY
+from bridge.testing.fixture_options import FIXTURES, HELP, INI_TYPES, POLICY
 
 if TYPE_CHECKING:
     from bridge.testing.plugin.fixture_hsm import TestHsm
-
-INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
 
 # These would direct a test to the developer's own HSM.
 OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")

@@ -237,7 +237,7 @@ def test_the_hand_leaves_no_trace_and_meets_no_fault(cloudhsm):
     key = cloudhsm.create_key("receipts", "ec secp256r1")
     for _ in range(60):
         cloudhsm.key("receipts").verify(key.sign(ORDER, ECDSA), ORDER, ECDSA)
-    with pytest.raises(HsmError, match="(?i)encrypt"):
+    with pytest.raises(HsmError, match=r"(?i)encrypt"):
         cloudhsm.import_key("records", SECRET, "encrypt=false").encrypt(ORDER)
 
     assert cloudhsm.operations("receipts") == cloudhsm.operations("records") == {}

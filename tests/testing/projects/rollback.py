@@ -52,7 +52,7 @@ def test_finds_nothing_of_the_last_test(cloudhsm, file, turn):
     state = state_of(cloudhsm)
     assert state == FIRST.setdefault(file, state)
 
-    for key in cloudhsm.keys():
+    for key in state["keys"]:
         if key.owner == cloudhsm.user:
             cloudhsm.session.destroy(key.handle)
     cloudhsm.create_key("pair", "ec secp256r1")
