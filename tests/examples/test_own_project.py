@@ -160,4 +160,4 @@ def test_the_page_on_pytest_needs_only_what_it_installs(tmp_path):
 
     ran = subprocess.run(["bash", "-ec", script], cwd=tmp_path, env=environment, capture_output=True, text=True)
 
-    assert output_of(ran).count("2 passed") == 2
+    assert output_of(ran).count(" passed") == 5

@@ -459,3 +459,30 @@ def test_a_temporary_hsm_can_be_reset_again_and_again(token):
             new_key(hsm.session, token=token)
             hsm.reset()
             assert hsm.session.find({}) == []
+
+
+def test_a_rewind_leaves_a_sound_audit_log_without_later_records(place):
+    before = list(read_audit(place.hsm.home))
+
+    for _ in range(2):
+        with closing(place.log_in()) as session:
+            key = new_key(session)
+        assert list(read_audit(place.hsm.home)) != before
+
+        assert place.checkpoints.rewind(has_sessions=False) == {key}
+        assert list(read_audit(place.hsm.home)) == before
+        assert verify_audit(place.hsm.home, lambda: None) == len(before)
+
+
+def test_only_a_rewind_restores_the_other_files(place):
+    kept, new = place.hsm.home / "kept.cfg", place.hsm.home / "new"
+    kept.write_text("first")
+    place.checkpoints.save()
+    kept.write_text("second")
+    new.symlink_to(place.hsm.home.parent)
+
+    place.checkpoints.reset()
+    assert kept.read_text() == "second"
+
+    place.checkpoints.rewind(has_sessions=False)
+    assert (kept.read_text(), new.is_symlink()) == ("first", False)

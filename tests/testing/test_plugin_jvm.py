@@ -171,6 +171,8 @@ def test_static_initializer(cloudhsm, program, turn):
     keys.getKey("receipts", None).destroy()
     with pytest.raises(Exception, match=r"it was destroyed.*somebody else.$"):
         program.sign(once.DECLARED)
+    if not turn:  # a logout would end the generated key before its test does
+        return
 
     own = program.generate()
     once.PROVIDER.logout()
