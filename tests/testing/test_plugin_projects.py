@@ -46,7 +46,5 @@ def test_a_patch_is_lifted_or_named(output_of):
     assert re.search(r"these patches have reached it: \S*ec.generate_private_key\.", output_of("patched"))
 
 
-@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.soak)])
-def test_libraries_need_no_more_files_or_memory(machine, output_of, count):
-    machine.environment["TESTS"] = str(count)
-    assert f" {count + 1} passed" in output_of("libraries")
+def test_a_thousand_libraries_need_no_more_files_or_memory(output_of):
+    assert " 1001 passed" in output_of("libraries")

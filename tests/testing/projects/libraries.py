@@ -7,7 +7,7 @@ from pathlib import Path
 import pkcs11
 import pytest
 
-TESTS = int(os.environ["TESTS"])
+TESTS = 1000
 USED = {}
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
@@ -36,6 +36,5 @@ def test_loads_the_library(cloudhsm, turn):
 
 def test_the_second_half_has_taken_no_more():
     (files, memory), (last_files, last_memory) = USED.values()
-    print(USED)
     assert last_files <= files + 8
     assert last_memory < 1.05 * memory
