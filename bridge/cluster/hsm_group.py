@@ -196,6 +196,7 @@ class HsmGroup(Locking):
     @property
     def settings(self) -> Settings:
         """The settings of the first reachable HSM."""
+        self.refreshed_hsms()  # another process may have removed that HSM
         return self.first().settings
 
     def first(self) -> Hsm:

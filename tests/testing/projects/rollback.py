@@ -94,6 +94,14 @@ def test_the_session_and_the_keys_of_an_earlier_test_have_ended(cloudhsm):
         key.encrypt(b"order")
 
 
+@pytest.mark.cloudhsm(fail_on="never")
+@pytest.mark.parametrize("turn", range(2))
+def test_the_first_connection_works_after_all_hsms_were_replaced(cloudhsm, turn):
+    token = pkcs11.lib(str(cloudhsm.pkcs11_library)).get_token()
+    assert token.open(user_pin=f"{cloudhsm.user}:{cloudhsm.password}")
+    cloudhsm.drill("replace-hsm", lambda: cloudhsm.session.random(4))
+
+
 def test_damages_its_home(cloudhsm):
     cloudhsm.create_key("k", "aes 256")
     (cloudhsm.home / "hsm.db").write_bytes(b"broken")
