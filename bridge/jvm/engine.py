@@ -151,9 +151,10 @@ class JPypeHost:
         # A copy, because Java overwrites the frame.
         body = bytes(memoryview(request)[LENGTH_BYTES : request.limit()])
         number, method, arguments = decode_request(body)
-        return self._answer(int(session), number, method, arguments)
+        answer, _ = self._answer(int(session), number, method, arguments)
+        return answer
 
-    def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
+    def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
         context = self._sessions[session]
         if self._login:
             self._login.before(method, context)
@@ -161,7 +162,7 @@ class JPypeHost:
         answer, failed = execute(number, method, context, arguments)
         if method == "close" and not failed:
             del self._sessions[session]
-        return answer
+        return answer, failed
 
     @java_method
     def channel(self, memory: Any) -> Channel:

@@ -1,8 +1,8 @@
 """Keep what a test has patched away from the parts of hsmbridge that run in the same process.
 
-The pytest plugin imports this before any test, and so knows the libraries as they were. While hsmbridge works, the
-modules and classes that it imports have their original members again. The clock needs nothing here; see
-:mod:`bridge.system.real_time`.
+The pytest plugin imports this before any test, and so knows the libraries as they were. While hsmbridge works, they
+have their original members again. Comparing all members takes milliseconds, so frequent calls compare only those that
+hsmbridge's code names. The clock needs nothing here; see :mod:`bridge.system.real_time`.
 """
 
 from __future__ import annotations
@@ -10,13 +10,13 @@ from __future__ import annotations
 import builtins
 import functools
 import sys
-import threading
 from collections import defaultdict
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from importlib.machinery import SourceFileLoader
-from itertools import chain
-from operator import call, is_, itemgetter
+from itertools import chain, compress
+from operator import call, is_, is_not, itemgetter
+from threading import Lock, get_ident, main_thread
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -26,10 +26,12 @@ _IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
 
 _originals: dict[int, tuple[object, dict[str, object]]] = {}  # a module or a class with its members, by its id
 _modules: set[str] = set()  # those that have been looked at
-_is_lifted = threading.Lock()  # only the test's thread takes it
+_is_lifted = Lock()  # only the test's thread takes it
 
 not_lifted: set[str] = set()
-"""The patches that were in effect while another thread than the test's used the HSM."""
+"""The patches that were in effect when the HSM failed, or while another thread than the test's used it."""
+
+type _Patch = tuple[Any, str, object]  # the owner, the name and the original of a member that is replaced or deleted
 
 
 def remember(names: Iterable[str]) -> None:
@@ -40,11 +42,11 @@ def remember(names: Iterable[str]) -> None:
             classes = [each for each in vars(module).values() if isinstance(each, type)]
             for owner in (module, *(each for each in classes if not each.__flags__ & _IMMUTABLE_TYPE)):
                 _originals.setdefault(id(owner), (owner, dict(vars(owner))))
-    _watch.cache_clear()
+        _watch.cache_clear()
 
 
 class _Watch:
-    """The members of libraries that hsmbridge's code names. Comparing all would slow each signature down."""
+    """The members of libraries that hsmbridge's code names."""
 
     def __init__(self) -> None:
         named: defaultdict[int, dict[str, object]] = defaultdict(dict)
@@ -63,8 +65,8 @@ class _Watch:
     def _values_in(self, namespaces: Iterable[Mapping[str, object]]) -> Iterator[object]:
         return chain.from_iterable(map(call, self._getters, namespaces, strict=True))
 
-    def patches(self) -> list[tuple[Any, str, object]]:
-        """Return the owner, the name and the original of each member that is replaced or deleted."""
+    def patches(self) -> list[_Patch]:
+        """Return those that are patched."""
         with suppress(KeyError):
             # This runs for each call of the provider, so the loops are Python's own. A mock would record an `==`.
             if all(map(is_, self._values_in(self._namespaces), self._values, strict=True)):
@@ -86,10 +88,28 @@ def _names_in(code: CodeType) -> set[str]:
 
 
 def _replaceable(owner: int, names: set[str]) -> dict[str, object]:
-    """Return functions, classes and texts. Other members are a module's own state, such as ``sys.stdout``."""
     _, members = _originals[owner]
-    public = {name: members[name] for name in names & members.keys() if not name.startswith("_")}
-    return {name: value for name, value in public.items() if callable(value) or isinstance(value, str | classmethod)}
+    return {name: members[name] for name in names & members.keys() if _is_replaceable(name, members[name])}
+
+
+def _is_replaceable(name: str, value: object) -> bool:
+    """Other members than functions, classes and texts are a module's own state, such as ``sys.stdout``."""
+    return not name.startswith("_") and (callable(value) or isinstance(value, str | classmethod))
+
+
+def _all_patches() -> list[_Patch]:
+    """Return the patches of all members, except the hooks that pytest itself has set."""
+    return [
+        (owner, name, original)
+        for owner, members in list(_originals.values())
+        for name in compress(members, map(is_not, map(vars(owner).get, members), members.values(), strict=True))
+        if _is_replaceable(name, original := members[name]) and not name.endswith(("hook", "set_trace"))
+    ]
+
+
+def note_patches(patches: Iterable[_Patch] | None = None) -> None:
+    """Add some patches to :data:`not_lifted`; by default all that are in effect, and may have caused an error."""
+    not_lifted.update(f"{owner.__name__}.{name}" for owner, name, _ in (_all_patches() if patches is None else patches))
 
 
 def _active_pyfakefs() -> Any:
@@ -117,7 +137,7 @@ def require_real_files(work: str) -> None:
 
 
 @contextmanager
-def unpatched() -> Iterator[None]:
+def unpatched(*, is_frequent: bool = True) -> Iterator[None]:
     """Lift the patches for a block, and pause pyfakefs.
 
     That holds for the whole process, so only the thread of the test may do it. Others add to :data:`not_lifted`.
@@ -125,29 +145,44 @@ def unpatched() -> Iterator[None]:
     Raises:
         HsmError: in another thread, as :func:`require_real_files`.
     """
-    if threading.get_ident() != threading.main_thread().ident:
-        require_real_files("other threads than the test's")
-        not_lifted.update(f"{owner.__name__}.{name}" for owner, name, _ in _watch().patches())
-        yield
-        return
+    with ExitStack() as undo:
+        if get_ident() != main_thread().ident:
+            require_real_files("other threads than the test's")
+            note_patches(_watch().patches())
+        elif not _is_lifted.locked():
+            undo.enter_context(_is_lifted)
+            if pyfakefs := _active_pyfakefs():
+                pyfakefs.pause()
+                undo.callback(pyfakefs.resume)
+            _lift(undo, _watch().patches() if is_frequent else _all_patches())
+            sys.meta_path.insert(0, finder := _BeforeImport(undo))
+            undo.callback(sys.meta_path.remove, finder)
 
-    if _is_lifted.locked():
-        yield
-        return
+        try:
+            yield
+        except Exception:
+            note_patches()
+            raise
 
-    with _is_lifted, ExitStack() as patches:
-        if pyfakefs := _active_pyfakefs():
-            pyfakefs.pause()
-            patches.callback(pyfakefs.resume)
 
-        for owner, name, original in _watch().patches():
-            patches.callback(_put, owner, name, vars(owner).get(name, _MISSING))
-            _put(owner, name, original)
+class _BeforeImport:
+    """A module that is imported under a patch would keep it for good. A finder learns of that first."""
 
-        known = len(sys.modules)
-        yield
-        if len(sys.modules) > known:
-            remember(list(sys.modules)[known:])
+    def __init__(self, undo: ExitStack) -> None:
+        self._waiting = [undo]
+
+    def find_spec(self, *_: object) -> None:
+        """Lift all patches for the rest of the block, and find nothing."""
+        if self._waiting and get_ident() == main_thread().ident:
+            _lift(undo := self._waiting.pop(), _all_patches())
+            known = set(sys.modules)
+            undo.callback(lambda: remember(sys.modules.keys() - known))
+
+
+def _lift(undo: ExitStack, patches: Iterable[_Patch]) -> None:
+    for owner, name, original in patches:
+        undo.callback(_put, owner, name, vars(owner).get(name, _MISSING))
+        _put(owner, name, original)
 
 
 def _put(owner: object, name: str, value: object) -> None:

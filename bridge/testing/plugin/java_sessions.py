@@ -13,7 +13,7 @@ from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.state.session import SessionState
 from bridge.jvm.engine import Channel, JPypeHost, Sessions, java_method
-from bridge.testing.patches import unpatched_call
+from bridge.testing.patches import note_patches, unpatched_call
 
 _ENDED = "The HSM of this provider has ended. Create the provider in each test, or give all tests the same cluster."
 
@@ -91,17 +91,19 @@ class JavaSessions(JPypeHost):
 
     @override
     @unpatched_call
-    def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
+    def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
         if method != "close":
-            return super()._answer(session, number, method, arguments)
+            answer, failed = super()._answer(session, number, method, arguments)
+            if failed:
+                note_patches()
+            return answer, failed
 
         with self._lock:
-            answer = encode_success(number, None)
             if session in self._sessions:
-                answer = super()._answer(session, number, method, arguments)
+                super()._answer(session, number, method, arguments)
             for each in (self._sessions, self._resting, self._states):
                 each.pop(session, None)
-            return answer
+        return encode_success(number, None), False
 
     def close(self) -> None:
         """End all sessions."""

@@ -76,15 +76,9 @@ def advice_on_library(properties: Properties, failure: str) -> list[str]:
 
 
 def advice_on_patches() -> list[str]:
-    """Name the patches that have reached the HSM."""
-    if not not_lifted:
-        return []
-
-    patches = ", ".join(sorted(not_lifted))
-    return [
-        f"Another thread than the test's has used the HSM, so these patches have reached it: {patches}. "
-        "If one is the cause, patch the name in your own module, or call Java from the test's thread."
-    ]
+    """Name the patches that were not lifted."""
+    remedy = "If one is the cause, patch the name in your own module, or call Java from the test's thread."
+    return [f"These patches may have reached the HSM: {', '.join(sorted(not_lifted))}. {remedy}"] if not_lifted else []
 
 
 def advice_after(error: BaseException) -> list[str]:
