@@ -15,6 +15,7 @@ def forward[F: Callable[..., Any]](method: F) -> F:
 
     @wraps(method)
     def call(self: ForwardingSession, /, *arguments: Any, **keywords: Any) -> Any:
+        __tracebackhide__ = True  # pytest would print passwords
         return self._run(method.__name__, *arguments, **keywords)
 
     return cast(F, call)

@@ -6,6 +6,18 @@
 """
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
+from bridge.engine.mechanisms.parameters import (
+    CounterKdf,
+    Ecdh,
+    Eddsa,
+    Gcm,
+    Hkdf,
+    Iv,
+    LabelledKdf,
+    Oaep,
+    Pss,
+    RsaAesKeyWrap,
+)
 from bridge.testing.aws import ActiveCluster, AwsEndpoint
 from bridge.testing.fault_drills import Outcome
 from bridge.testing.keys.key import Key
@@ -15,12 +27,22 @@ __all__ = [
     "ActiveCluster",
     "Attribute",
     "AwsEndpoint",
+    "CounterKdf",
+    "Ecdh",
+    "Eddsa",
+    "Gcm",
+    "Hkdf",
     "HsmError",
+    "Iv",
     "Key",
+    "LabelledKdf",
     "MechanismType",
+    "Oaep",
     "Outcome",
+    "Pss",
     "ReturnCode",
     "Role",
+    "RsaAesKeyWrap",
     "Session",
     "TestHsm",
 ]

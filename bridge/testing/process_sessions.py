@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copyreg
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any, override
@@ -39,8 +40,9 @@ class ProcessSession(ForwardingSession):
         given, plain = checked_arguments(name, arguments, keywords)
         result = self._process.call(_run, self._home, self._login, name, plain)
         if name in ("encrypt", "decrypt") and isinstance(data := given["data"], memoryview):
-            data[:] = result  # like the engine, which works in place on a memoryview
-            return data
+            with suppress(TypeError, ValueError):  # it is read-only, or has another length
+                data[:] = result  # like the engine, which works in place on a memoryview
+                return data
         return result
 
     def end(self) -> None:
@@ -90,7 +92,7 @@ def run_as[*A, T](home: str, owner: str, function: Callable[[Session, *A], T], *
     else:
         state.log_in(next(Actor(user.role, user.name) for user in hsm.users() if user.role is Role.ADMIN))
     try:
-        return function(hsm.open_session(SessionRules(internal=True), state), *arguments)
+        return function(hsm.open_session(SessionRules(internal=True, min_hsms=1), state), *arguments)
     finally:
         state.close()
 

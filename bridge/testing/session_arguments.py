@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Buffer, Iterable, Mapping
+from contextlib import suppress
+from dataclasses import fields, replace
 from enum import StrEnum
 from functools import cache
 from typing import Any, get_args
@@ -13,13 +15,15 @@ from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attribute_rules import parse
-from bridge.engine.mechanisms.parameters import Iv, Parameter
+from bridge.engine.mechanisms.parameters import Parameter
 from bridge.engine.model.objects import Certificate
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.engine.model.settings import MtlsEnforcement
 
+__tracebackhide__ = True  # pytest would print passwords
+
 _NAMED = (Approval, Certificate, ClueKind, KeyQuorum, MtlsEnforcement, Request, Role, Service, Work)
-_CLASSES: Mapping[str, Any] = {"bool": bool, "str": str, "Parameter": Parameter} | {cls.__name__: cls for cls in _NAMED}
+_CLASSES: Mapping[str, Any] = {"bool": bool, "str": str} | {cls.__name__: cls for cls in _NAMED}
 """By type annotation."""
 
 _WORDS = {
@@ -29,10 +33,11 @@ _WORDS = {
     "Data": "bytes",
     "int": "an int",
     "Attributes": "a dict such as {Attribute.LABEL: 'orders'}, with Attribute of bridge.testing.api",
-    "Parameter": f"one of {', '.join(cls.__name__ for cls in get_args(Parameter))} of {Iv.__module__}",
+    "Parameter": f"one of {', '.join(cls.__name__ for cls in get_args(Parameter))} of bridge.testing.api, "
+    "each field with its declared type",
 }
 _WORDS_BY_NAME = {
-    "handle": "a key's handle, an int from a method such as find",
+    "handle": "a key's handle, an int such as key.handle",
     "number": "a member of MechanismType of bridge.testing.api",
     "mechanism_number": "a member of MechanismType of bridge.testing.api",
 }
@@ -96,6 +101,9 @@ def _plain(annotation: str, value: Any) -> object:
             return bytes(value)
         case "Attributes", Mapping() if all(isinstance(name, int) and name in Attribute for name in value):
             return _template(value)
+        case "Parameter", _ if isinstance(value, Parameter):
+            plain: Any = {each.name: _plain(str(each.type), getattr(value, each.name)) for each in fields(value)}
+            return replace(value, **plain)
         case "Mapping[int, User]", Mapping():
             return dict(value)
         case _, str() if isinstance(kind, type) and issubclass(kind, StrEnum) and value in kind:
@@ -116,7 +124,8 @@ def _by_name(attributes: Iterable[tuple[int, Any]]) -> dict[str, object]:
         if isinstance(value, Buffer):
             value = bytes(value)
         elif Attribute(number).name.endswith("TEMPLATE") and isinstance(value, tuple | Mapping):
-            value = _by_name(dict(value).items())
+            with suppress(TypeError, ValueError):  # parse says what a template takes
+                value = _by_name(dict(value).items())
         named[Attribute(number).name] = value
     return named
 

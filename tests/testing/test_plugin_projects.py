@@ -30,7 +30,9 @@ def output_of(machine, tmp_path):
 
 
 def test_python_creates_finds_and_uses_keys(output_of):
-    assert "Nothing was used that AWS is known to refuse." in output_of("keys")
+    output = output_of("keys")
+    assert "Nothing was used that AWS is known to refuse." in output
+    assert "ADMIN'S PASSWORD" not in output
 
 
 def test_a_test_finds_nothing_of_an_earlier_one(output_of):
@@ -43,7 +45,8 @@ def test_wider_scopes_keep_their_keys_and_their_cluster(output_of):
 
 
 def test_a_patch_is_lifted_or_named(output_of):
-    assert re.search(r"these patches have reached it: \S*ec.generate_private_key\.", output_of("patched"))
+    named = re.findall(r"These patches may have reached the HSM: \S*?(\w+)\. If", output_of("patched"))
+    assert named == ["generate_private_key", "JSONEncoder", "decode"]
 
 
 def test_a_thousand_libraries_need_no_more_files_or_memory(output_of):

@@ -31,18 +31,20 @@ from bridge.twin.keys import PlannedKey
 from bridge.twin.nodes import Node, Place
 from bridge.twin.summary import log_line
 
+__tracebackhide__ = True  # pytest would print the bytes of a key
+
+_SECRET_TYPES = ("aes", "des3", "hmac")
+_LOAD = "Load PEM or DER with cryptography's module serialization."
+
 _KnownCertificates = Callable[[], Iterable[Certificate]]
 
 
-def read_line(method: str, label: object, description: object, user: str) -> Properties:
+def read_line(method: str, label: str, description: str, user: str) -> Properties:
     """Return a file with only the line of a key, and a default user. Messages call the file after a method.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for a mistake in the line.
     """
-    if not isinstance(label, str) or not isinstance(description, str):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{method} takes the label and the description as str.")
-
     line = key_line(label, " ".join(description.splitlines()))
     properties = parse_properties(Path(method), line.encode(errors="replace"))
     if list(properties.keys) != [label] or len(properties.lines) > 1:
@@ -58,12 +60,12 @@ def type_and_size(key: object, secret_type: str) -> tuple[Key, str]:
         HsmError: ``ARGUMENTS_BAD`` if it is no key; as :func:`require_supported`.
     """
     if isinstance(key, Buffer):
-        return bytes(key), f"{secret_type} {8 * len(bytes(key))}"
+        return bytes(key), _secret_kind(bytes(key), secret_type)
     if (not hasattr(key, "public_bytes") and not hasattr(key, "private_bytes")) or isinstance(key, x509.Certificate):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"import_key takes a private or public key of cryptography, or the bytes of a secret key, "
-            f"not {type(key).__name__}. Load PEM or DER with cryptography's module serialization.",
+            f"not {type(key).__name__}. {_LOAD}",
         )
 
     require_supported(key)
@@ -71,6 +73,19 @@ def type_and_size(key: object, secret_type: str) -> tuple[Key, str]:
     key_type = key_type_of(facts)
     name = "" if key_type is KeyType.ML_DSA else key_type.at_aws.name  # a parameter set names its type
     return cast(Key, key), f"{name} {size_name(facts)}"
+
+
+def _secret_kind(value: bytes, secret_type: str) -> str:
+    if secret_type not in _SECRET_TYPES:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"key_type takes one of {', '.join(_SECRET_TYPES)}. {_LOAD}")
+
+    kind = f"{secret_type} {8 * len(value)}"
+    try:
+        read_line("import_key", "label", kind, "")
+    except HsmError:
+        message = f"These {len(value)} bytes are no {secret_type} key: pass its raw value, and its key_type. {_LOAD}"
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message) from None
+    return kind
 
 
 def chain_for(value: Key, certificates: object) -> list[Certificate]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Buffer, Sequence
 from contextlib import closing
 from functools import cached_property
-from typing import Literal
+from itertools import chain
+from typing import Literal, override
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes, PublicKeyTypes
@@ -23,10 +24,12 @@ from bridge.spellings import similar
 from bridge.system.path_checks import is_file
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.keys.creation import add_key, chain_for, read_line, type_and_size
-from bridge.testing.keys.key import Key
-from bridge.testing.patches import unpatched_call
+from bridge.testing.keys.key import Key, as_text, chain_of
+from bridge.testing.patches import unpatched, unpatched_call
 from bridge.testing.process_sessions import run_as
 from bridge.twin.certificates import KEYSTORE
+
+__tracebackhide__ = True  # pytest would print the bytes of a key
 
 _SESSION_KEYS = (
     "A session key belongs to the provider, library or session that has made it, and nobody else sees it. "
@@ -45,7 +48,8 @@ class HsmWithKeys(TemporaryHsm):
 
         >>> cloudhsm.create_key("receipts", "ec secp256r1 extractable=false")
         """
-        return self._add_key("create_key", label, description)
+        with unpatched(is_frequent=False):
+            return self._add_key("create_key", label, as_text("description", description))
 
     def import_key(
         self,
@@ -63,30 +67,30 @@ class HsmWithKeys(TemporaryHsm):
             key_type: that of the bytes.
             certificates: the chain of a private key, its own first. Without one, it gets a new certificate.
         """
-        value, kind = type_and_size(key, key_type)
-        return self._add_key("import_key", label, f"{kind} {options}", value, chain_for(value, certificates))
+        with unpatched(is_frequent=False):
+            value, kind = type_and_size(key, key_type)
+            description = f"{kind} {as_text('options', options)}"
+            return self._add_key("import_key", label, description, value, chain_for(value, certificates))
 
-    @unpatched_call
     def _add_key(
         self,
         method: str,
         label: str,
         description: str,
         value: material.Key | None = None,
-        chain: Sequence[Certificate] = (),
+        certificates: Sequence[Certificate] = (),
     ) -> Key:
+        label = as_text("label", label)
         line = read_line(method, label, description, self.user)
         with closing(Cluster(self.home)) as cluster:
-            added = add_key(cluster.first(), line, self.properties, self._certificates, value, chain)
+            added = add_key(cluster.first(), line, self.properties, self._certificates, value, certificates)
 
-        self._issued.extend(added.chain)
+        self._issued[added.key.handle] = added.chain
         return self._key(label, added.key.owner, added.key.handle)
 
     def key(self, label: str) -> Key:
         """Return the persistent key with a label. Of a pair whose halves share it, return the private key."""
-        if not isinstance(label, str):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"key takes the label as str, not as {type(label).__name__}.")
-
+        label = as_text("label", label)
         found = self._find({Attribute.LABEL: label})
         if len(found) == 1:
             return found[0]
@@ -103,6 +107,12 @@ class HsmWithKeys(TemporaryHsm):
         """Return all persistent keys, sorted by label. A pair is one key, with the label of its private half."""
         return sorted(self._find({}), key=lambda key: (key.label, key.handle))
 
+    @override
+    @unpatched_call
+    def operations(self, label: str) -> dict[str, int]:
+        """Return what programs have done with the keys of a label in this test, such as ``{"sign": 2}``."""
+        return super().operations(as_text("label", label))
+
     def _find(self, template: Attributes) -> list[Key]:
         found = self._process.call(run_as, str(self.home), "", _describe, template)
         private = [each for each in found if each.attributes[Attribute.CLASS] == ObjectClass.PRIVATE_KEY]
@@ -115,21 +125,23 @@ class HsmWithKeys(TemporaryHsm):
         ]
 
     def _key(self, label: str, owner: str, handle: int) -> Key:
-        return Key(label, owner, handle, self._process, str(self.home), self._certificates)
+        return Key(label, owner, handle, self._process, str(self.home), self._chain)
 
     @cached_property
-    def _issued(self) -> list[Certificate]:
-        """The chains of the keys that this test has added. An hsm1.medium has no storage for them."""
-        return []
+    def _issued(self) -> dict[int, Sequence[Certificate]]:
+        """The chains of the keys that this test has added, by handle. An hsm1.medium has no storage for them."""
+        return {}
 
-    @unpatched_call
+    def _chain(self, handle: int, public_key: bytes) -> Sequence[Certificate]:
+        return self._issued.get(handle) or chain_of(public_key, self._certificates())
+
     def _certificates(self) -> list[Certificate]:
         stored = self._process.call(run_as, str(self.home), "", _stored_certificates)
-        certificates = [*self._issued, *map(Certificate, stored)]
+        certificates = [*chain.from_iterable(self._issued.values()), *map(Certificate, stored)]
 
         for file in filter(is_file, (self.home / CERTIFICATE_FILES["keystore"], self.home / KEYSTORE)):
             source = read(file, Passwords(self.properties.keystore_password), lambda *_: None)
-            certificates += [each for chain in source.chains.values() for each in chain]
+            certificates += chain.from_iterable(source.chains.values())
         return certificates
 
 

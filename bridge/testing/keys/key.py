@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Buffer, Callable, Iterable, Mapping
+from collections.abc import Buffer, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from types import MappingProxyType
-from typing import Any
+from typing import Any, cast
 
+import jpype
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.ciphers import modes
@@ -14,10 +15,12 @@ from cryptography.hazmat.primitives.padding import PKCS7
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
+from bridge.engine.keys.material import PublicKey
 from bridge.engine.notations import FIELDS, attributes_json
 from bridge.importing.certificates import Certificate
 from bridge.testing.daemon_process import DaemonProcess
 from bridge.testing.keys.schemes import CipherScheme, Digest, SignatureScheme, Use, cipher_use, signature_use
+from bridge.testing.patches import unpatched_call
 from bridge.testing.process_sessions import run_as
 
 
@@ -25,7 +28,7 @@ from bridge.testing.process_sessions import run_as
 class Key:
     """A secret key, a pair, or a public key. What a test does with it causes no finding, and counts as no operation.
 
-    The methods take the arguments of their namesakes in ``cryptography``, and for bytes also Java's ``byte[]``. They
+    The methods take the paddings, modes and hashes of ``cryptography``, and for bytes also Java's ``byte[]``. They
     raise :class:`HsmError` if the HSM refuses, as it does if an attribute forbids the operation.
 
     Attributes:
@@ -39,7 +42,7 @@ class Key:
     handle: int
     _process: DaemonProcess = field(repr=False, compare=False)
     _home: str = field(repr=False)
-    _certificates: Callable[[], Iterable[Certificate]] = field(repr=False, compare=False)
+    _chain: Callable[[int, bytes], Sequence[Certificate]] = field(repr=False, compare=False)
 
     def _run[*A, T](self, function: Callable[[Session, int, *A], T], *arguments: *A) -> T:
         result: T = self._process.call(run_as, self._home, self.owner, function, self.handle, *arguments)
@@ -55,31 +58,35 @@ class Key:
                 shown[name] = value
         return MappingProxyType(shown)
 
-    def public_key(self) -> Any:
+    @unpatched_call
+    def public_key(self) -> PublicKey:
         """Return the public key, as an object of ``cryptography`` such as ``RSAPublicKey``."""
-        return load_der_public_key(self._public_key_info())
+        if not (encoded := self._public_key_info()):
+            raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"{self.label!r} is a secret key, and has no public key.")
+        return cast(PublicKey, load_der_public_key(encoded))
 
     def _public_key_info(self) -> bytes:
-        encoded = self._run(_info).attributes.get(Attribute.PUBLIC_KEY_INFO)
-        if not isinstance(encoded, bytes):
-            raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"{self.label!r} is a secret key, and has no public key.")
-        return encoded
+        return cast(bytes, self._run(_info).attributes.get(Attribute.PUBLIC_KEY_INFO, b""))
 
+    @unpatched_call
     def certificate_chain(self) -> list[x509.Certificate]:
         """Return the key's certificate and its issuers; empty if the HSM and its keystore file have none."""
-        chain = chain_of(self._public_key_info(), self._certificates())
+        chain = self._chain(self.handle, self._public_key_info())
         return [x509.load_der_x509_certificate(each.der) for each in chain]
 
+    @unpatched_call
     def sign(self, data: Buffer, scheme: SignatureScheme = None, algorithm: Digest = None) -> bytes:
         """Return a signature. A secret key makes an HMAC with a hash as ``scheme``, and an AES key a CMAC without."""
         use = signature_use(self._run(_info).attributes, _bytes("data", data), scheme, algorithm)
         return self._run(_sign, use)
 
+    @unpatched_call
     def verify(self, signature: Buffer, data: Buffer, scheme: SignatureScheme = None, algorithm: Digest = None) -> None:
-        """Check what :meth:`sign` has returned. A wrong signature raises ``SIGNATURE_INVALID``."""
+        """Check what :meth:`sign` has returned, or raise ``SIGNATURE_INVALID`` or ``SIGNATURE_LEN_RANGE``."""
         use = signature_use(self._run(_info).attributes, _bytes("data", data), scheme, algorithm)
         self._run(_verify, use, _bytes("signature", signature))
 
+    @unpatched_call
     def encrypt(
         self, data: Buffer, scheme: CipherScheme = None, padding: PKCS7 | None = None, *, associated_data: Buffer = b""
     ) -> bytes:
@@ -89,6 +96,7 @@ class Key:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message)
         return self._run(_encrypt, self._cipher_use(data, scheme, padding, associated_data))
 
+    @unpatched_call
     def decrypt(
         self, data: Buffer, scheme: CipherScheme = None, padding: PKCS7 | None = None, *, associated_data: Buffer = b""
     ) -> bytes:
@@ -98,6 +106,17 @@ class Key:
     def _cipher_use(self, data: Buffer, scheme: CipherScheme, padding: PKCS7 | None, associated_data: Buffer) -> Use:
         associated = _bytes("associated_data", associated_data)
         return cipher_use(self._run(_info).attributes, _bytes("data", data), scheme, padding, associated)
+
+
+def as_text(name: str, value: object) -> str:
+    """Return an argument that is Python's or Java's string.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for another type.
+    """
+    if not isinstance(value, str) and not (jpype.isJVMStarted() and isinstance(value, jpype.JString)):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{name} takes a str, not {type(value).__name__}.")
+    return str(value)
 
 
 def _bytes(name: str, value: object) -> bytes:
@@ -149,8 +168,11 @@ def _decrypt(session: Session, handle: int, use: Use) -> bytes:
 
 
 def _public_half(session: Session, handle: int) -> int:
-    """Return a copy of a pair's public key, which the HSM need not have; any other key itself."""
+    """Return the public key of a pair, or a copy if the HSM has none; any other key itself."""
     attributes = session.attributes(handle)
     if attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
         return handle
-    return session.import_for_use({Attribute.PUBLIC_KEY_INFO: attributes[Attribute.PUBLIC_KEY_INFO]})
+
+    template = {Attribute.PUBLIC_KEY_INFO: attributes[Attribute.PUBLIC_KEY_INFO]}
+    found = session.find({Attribute.CLASS: ObjectClass.PUBLIC_KEY, **template})
+    return min(found, key=lambda each: abs(each - handle)) if found else session.import_for_use(template)

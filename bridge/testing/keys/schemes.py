@@ -59,7 +59,7 @@ def signature_use(key: Attributes, data: bytes, scheme: SignatureScheme, algorit
     # cryptography offers no other way to read a padding than its private attributes.
     given: Any = scheme
     match key_type_of(key), scheme, algorithm:
-        case KeyType.EC, ec.ECDSA(), None:
+        case KeyType.EC, ec.ECDSA(deterministic_signing=False), None:
             return Use(MechanismType.ECDSA, _digest(data, given.algorithm))
         case KeyType.RSA, padding.PKCS1v15(), hashes.HashAlgorithm() | Prehashed():
             return Use(MechanismType.RSA_PKCS, digest_info(_name(algorithm), _digest(data, algorithm)))
@@ -135,7 +135,13 @@ def _hash(algorithm: Digest) -> MechanismType:
 
 
 def _digest(data: bytes, algorithm: Any) -> bytes:
-    return data if isinstance(algorithm, Prehashed) else hashes.Hash.hash(algorithm, data)
+    if not isinstance(algorithm, Prehashed):
+        return hashes.Hash.hash(algorithm, data)
+    if len(data) != algorithm.digest_size:
+        raise HsmError(
+            ReturnCode.DATA_LEN_RANGE, f"With this Prehashed, pass a digest of {algorithm.digest_size} bytes."
+        )
+    return data
 
 
 def _salt_length(given: object, key: Attributes, digest: bytes) -> int:

@@ -102,6 +102,5 @@ class TestHsm(HsmWithKeys):
     _files = unpatched_call(TemporaryHsm._files)
     _serve = unpatched_call(TemporaryHsm._serve)
     reset = unpatched_call(TemporaryHsm.reset)
-    operations = unpatched_call(TemporaryHsm.operations)
     fault = unpatched_call(TemporaryHsm.fault)
     report = unpatched_call(TemporaryHsm.report)

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.padding import PKCS7
 from jpype import JClass
 
-from bridge.testing.api import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.testing.api import Attribute, HsmError, Iv, MechanismType, ReturnCode
 
 ORDER = b"two books, boxed"
 SECRET = bytes(range(224, 256))
@@ -230,6 +230,37 @@ def test_an_imported_key_keeps_its_chain(cloudhsm):
     assert cloudhsm.key("partner").certificate_chain() == chain
 
 
+def test_each_import_of_a_key_has_its_own_certificate(cloudhsm):
+    for label in "ab":
+        cloudhsm.import_key(label, EC)
+
+    assert [cloudhsm.key(label).certificate_chain()[0].subject.rfc4514_string() for label in "ab"] == ["CN=a", "CN=b"]
+    assert cloudhsm.import_key("c", SECRET).certificate_chain() == []
+
+
+def test_an_alias_of_java_is_a_label(cloudhsm, cloudhsm_provider):
+    key = cloudhsm.create_key("records", "aes 256")
+    assert cloudhsm.key(java_keystore().aliases().nextElement()) == key
+
+
+def test_one_running_hsm_is_enough_for_the_hand(cloudhsm):
+    cloudhsm.fault(hsm="127.0.1.2", unreachable=True)
+    key = cloudhsm.create_key("records", "aes 256")
+    assert cloudhsm.keys() == [key]
+
+
+def test_the_session_takes_any_buffer(cloudhsm):
+    key = cloudhsm.import_key("records", SECRET)
+    expected = key.encrypt(ORDER, modes.CBC(bytes(16)), PKCS7(128))
+
+    for data in (memoryview(ORDER), memoryview(bytearray(ORDER)), bytearray(ORDER)):
+        assert cloudhsm.session.encrypt(key.handle, MechanismType.AES_CBC_PAD, data, Iv(bytearray(16))) == expected
+
+
+def test_fails_without_showing_its_password(cloudhsm):
+    cloudhsm.session.login("admin", "admin", cloudhsm.admin_user.upper() + "'S PASSWORD")
+
+
 def test_the_hand_leaves_no_trace_and_meets_no_fault(cloudhsm):
     empty = cloudhsm.report()
     cloudhsm.fault(fail="sign")
@@ -248,8 +279,17 @@ REFUSED = {
     "extractable": lambda hsm: hsm.create_key("k", "aes 256 extractible=false"),
     "128, 192 or 256": lambda hsm: hsm.create_key("k", "aes 100"),
     "nobody": lambda hsm: hsm.create_key("k", "aes 256 owner=nobody"),
-    "as str": lambda hsm: hsm.create_key(b"k", "aes 256"),
-    "key takes the label as str": lambda hsm: hsm.key(7),
+    "label takes a str, not bytes": lambda hsm: hsm.create_key(b"k", "aes 256"),
+    "label takes a str, not int": lambda hsm: hsm.key(7),
+    "label takes a str, not Key": lambda hsm: hsm.operations(hsm.import_key("k", SECRET)),
+    "options takes a str": lambda hsm: hsm.import_key("k", SECRET, {"extractable": False}),
+    "27 bytes are no aes key.*PEM": lambda hsm: hsm.import_key("k", b"-----BEGIN PRIVATE KEY-----"),
+    "key_type takes": lambda hsm: hsm.import_key("k", SECRET, key_type="rsa"),
+    "digest of 32 bytes": lambda hsm: hsm.import_key("k", EC).sign(b"x", ec.ECDSA(Prehashed(SHA256))),
+    "To sign": lambda hsm: hsm.import_key("k", EC).sign(ORDER, ec.ECDSA(SHA256, deterministic_signing=True)),
+    "ENCRYPT": lambda hsm: hsm.import_key("k", RSA, "encrypt=false").encrypt(ORDER, OAEP),
+    "its declared type": lambda hsm: hsm.session.encrypt(1, MechanismType.AES_CBC, ORDER, Iv("text")),
+    "WRAP_TEMPLATE": lambda hsm: hsm.session.find({Attribute.WRAP_TEMPLATE: (1, 2)}),
     "not str": lambda hsm: hsm.import_key("k", "secret"),
     "not Certificate": lambda hsm: hsm.import_key("k", self_signed(EC)),
     "X25519": lambda hsm: hsm.import_key("k", x25519.X25519PrivateKey.generate()),

@@ -26,7 +26,10 @@ NAMES = [
     "subprocess.Popen",
     "tempfile.mkdtemp",
     "threading.Thread",
+    "threading.get_ident",
     "uuid.uuid4",
+    "cryptography.x509.load_der_x509_certificate",
+    "cryptography.hazmat.primitives.hashes.Hash",
     "cryptography.hazmat.primitives.asymmetric.ec.generate_private_key",
 ]
 
@@ -37,6 +40,18 @@ def sign_in_java(provider):
     signature = JClass("java.security.Signature").getInstance("SHA256withECDSA", provider)
     signature.initSign(generator.generateKeyPair().getPrivate())
     return signature.sign()
+
+
+def test_a_module_that_is_imported_meanwhile_does_not_keep_it(cloudhsm):
+    with mock.patch("datetime.datetime"), mock.patch("datetime.timedelta"), mock.patch("pathlib.Path"):
+        assert cloudhsm.pkcs11_library
+        assert cloudhsm.create_key("pair", "ec secp256r1").certificate_chain()
+
+
+@pytest.mark.parametrize("name", ["threading.Thread.start", "json.JSONEncoder.encode", "os.path.realpath"])
+def test_a_new_key_has_no_patch_at_all(cloudhsm, name):
+    with mock.patch(name):
+        assert cloudhsm.create_key("records", "aes 256").encrypt(b"order")
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -67,3 +82,13 @@ def test_python_has_no_patch_in_any_thread(cloudhsm):
 def test_fails_with_java_in_another_thread(cloudhsm_provider):
     with mock.patch.object(ec, "generate_private_key", side_effect=OSError), ThreadPoolExecutor() as threads:
         threads.submit(sign_in_java, cloudhsm_provider).result()
+
+
+def test_fails_with_java_and_a_patch_inside_a_library(cloudhsm_provider):
+    with mock.patch("json.JSONEncoder"):
+        sign_in_java(cloudhsm_provider)
+
+
+def test_fails_with_such_a_patch_in_python(cloudhsm):
+    with mock.patch("json.JSONDecoder.decode"):
+        cloudhsm.fault(fail="sign")
