@@ -231,7 +231,7 @@ def test_a_killed_pytest_leaves_no_daemon_and_the_next_test_removes_its_folder(f
     (folder / "test_it.py").write_text(WAITING_TEST.format(start_daemon=start_daemon))
     with subprocess.Popen([*PYTEST, "-s"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert b"SERVED" in map(bytes.strip, process.stdout)
-        (home,) = folder.glob("tmp/hsm-*/hsm-*")  # the machine's files have a folder too
+        (home,) = folder.glob("tmp/hsm-*/hsm-*/hsm-*")  # in the folder of the machine
         assert is_served(home)
 
         process.kill()
