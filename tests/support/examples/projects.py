@@ -28,7 +28,10 @@ COPY_DEPENDENCIES = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:cop
 # What production-image prints, and what the report then shows.
 SIGNED = re.compile(r"Signed order 1: ME[\w+/=]{90,}")
 SIGNATURE_IN_REPORT = re.compile(r"\b1 +sign +EC secp256r1")
-_UNREACHABLE = re.compile("Could not transfer|Could not (GET|HEAD)|[Uu]nknown host|Connection (refused|timed out)")
+# Maven only warns if a repository has no list of prefixes, and goes on.
+_UNREACHABLE = re.compile(
+    r"Could not transfer (?!metadata /\.meta/)|Could not (GET|HEAD)|[Uu]nknown host|Connection (refused|timed out)"
+)
 
 
 def copy_of(example: str, folder: Path) -> Path:
