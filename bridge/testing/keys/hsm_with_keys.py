@@ -25,7 +25,7 @@ from bridge.system.path_checks import is_file
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.keys.creation import add_key, chain_for, read_line, type_and_size
 from bridge.testing.keys.key import Key, as_text, chain_of
-from bridge.testing.patches import unpatched, unpatched_call
+from bridge.testing.patches import unpatched
 from bridge.testing.process_sessions import run_as
 from bridge.twin.certificates import KEYSTORE
 
@@ -108,7 +108,7 @@ class HsmWithKeys(TemporaryHsm):
         return sorted(self._find({}), key=lambda key: (key.label, key.handle))
 
     @override
-    @unpatched_call
+    @unpatched(is_frequent=False)
     def operations(self, label: str) -> dict[str, int]:
         """Return what programs have done with the keys of a label in this test, such as ``{"sign": 2}``."""
         return super().operations(as_text("label", label))

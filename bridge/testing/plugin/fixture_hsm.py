@@ -21,7 +21,7 @@ from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.keys.hsm_with_keys import HsmWithKeys
-from bridge.testing.patches import require_real_files, unpatched_call
+from bridge.testing.patches import require_real_files, unpatched, unpatched_call
 from bridge.testing.plugin.libraries import Libraries
 from bridge.testing.run_report import observations_in
 
@@ -101,6 +101,6 @@ class TestHsm(HsmWithKeys):
 
     _files = unpatched_call(TemporaryHsm._files)
     _serve = unpatched_call(TemporaryHsm._serve)
-    reset = unpatched_call(TemporaryHsm.reset)
-    fault = unpatched_call(TemporaryHsm.fault)
-    report = unpatched_call(TemporaryHsm.report)
+    reset = unpatched(is_frequent=False)(TemporaryHsm.reset)
+    fault = unpatched(is_frequent=False)(TemporaryHsm.fault)
+    report = unpatched(is_frequent=False)(TemporaryHsm.report)

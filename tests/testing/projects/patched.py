@@ -48,10 +48,18 @@ def test_a_module_that_is_imported_meanwhile_does_not_keep_it(cloudhsm):
         assert cloudhsm.create_key("pair", "ec secp256r1").certificate_chain()
 
 
-@pytest.mark.parametrize("name", ["threading.Thread.start", "json.JSONEncoder.encode", "os.path.realpath"])
-def test_a_new_key_has_no_patch_at_all(cloudhsm, name):
-    with mock.patch(name):
-        assert cloudhsm.create_key("records", "aes 256").encrypt(b"order")
+@pytest.mark.parametrize("name", ["threading.Thread.start", "json.JSONEncoder.encode", "os.path.realpath", "hmac.HMAC"])
+def test_the_methods_of_the_fixture_have_no_patch_at_all(cloudhsm, name):
+    with mock.patch(name) as patch:
+        key = cloudhsm.create_key("records", "aes 256")
+        assert key.encrypt(b"order")
+        cloudhsm.session.encrypt(key.handle, MechanismType.AES_ECB, bytes(16))
+        assert cloudhsm.operations("records") == {"encrypt": 1}
+        assert cloudhsm.report()["operations"]
+        cloudhsm.fault(fail="sign")
+        cloudhsm.reset()
+
+    assert patch.mock_calls == []
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -90,5 +98,5 @@ def test_fails_with_java_and_a_patch_inside_a_library(cloudhsm_provider):
 
 
 def test_fails_with_such_a_patch_in_python(cloudhsm):
-    with mock.patch("json.JSONDecoder.decode"):
-        cloudhsm.fault(fail="sign")
+    with mock.patch("json.JSONEncoder.encode"):
+        assert cloudhsm.pkcs11_library
