@@ -4,6 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from cryptography import x509
+from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
 from cryptography.hazmat.primitives import cmac, hashes, hmac
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa, x25519
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
@@ -118,6 +119,12 @@ def test_padding(cloudhsm, description, block):
 
     assert key.decrypt(ciphertext, mode) == b"abc".ljust(block, bytes([block - 3]))
     assert key.decrypt(ciphertext, mode, PKCS7(8 * block)) == b"abc"
+
+
+def test_bytes_become_a_key_of_triple_des(cloudhsm):
+    key = cloudhsm.import_key("legacy", SECRET[:24], key_type="des3")
+    mode = modes.CBC(bytes(8))
+    assert key.encrypt(ORDER, mode) == Cipher(TripleDES(SECRET[:24]), mode).encryptor().update(ORDER)
 
 
 def test_gcm_begins_with_its_iv(cloudhsm):
