@@ -11,6 +11,7 @@ from typing import override
 from bridge.client.route import Route
 from bridge.client.tree import Component
 from bridge.engine.errors import HsmError
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.locate.operating_system import system_name
 from bridge.server.client import TIMEOUT, RemoteSession, open_session
 from bridge.server.endpoint import contexts_of
@@ -33,7 +34,7 @@ class Target(Route):
     min_hsms: int | None
     switches: tuple[str, ...]
 
-    def connect(self, place: str | None = None) -> RemoteSession:
+    def connect(self, place: Place = NOWHERE) -> RemoteSession:
         """Open a session without a login, whose findings have this place.
 
         Raises:

@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from bridge.engine import HsmError, ReturnCode, Session
 from bridge.engine.findings.fallbacks import Work
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.rules.table import detail_of
 
@@ -19,7 +20,7 @@ def record_if_finding(session: Session, error: HsmError, work: Work | None = Non
     if name and not error.is_recorded:
         error.is_recorded = True
         with suppress(HsmError):  # the daemon is gone, and the program must get its own error
-            session.record_refusal(name, detail_of(error), "", work)
+            session.record_refusal(name, detail_of(error), NOWHERE, work)
 
 
 def record_failed_call(session: Session, call: str, error: HsmError) -> None:
@@ -28,4 +29,4 @@ def record_failed_call(session: Session, call: str, error: HsmError) -> None:
     if not error.is_recorded and error.code not in _ANSWERS:
         error.is_recorded = True
         with suppress(HsmError):  # as above
-            session.record_failure(call, error.code.name, "")
+            session.record_failure(call, error.code.name, NOWHERE)

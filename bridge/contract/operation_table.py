@@ -16,6 +16,7 @@ from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, fro
 from bridge.engine import KeyInfo, Role, Session
 from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.fallbacks import Work
+from bridge.engine.findings.places import place_as_fields, place_of_client
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attribute_rules import parse
@@ -105,6 +106,7 @@ _CODECS: Mapping[str, Codec] = {
     "Attributes": Codec((dict,), parse, lambda attributes: attributes_to_wire(attributes.items())),
     # Reading it needs the mechanism: see bridge.contract.request_dispatch.
     "Parameter": Codec((bytes,), None, encode),
+    "Place": Codec((dict,), place_of_client, place_as_fields),
     "dict[str, object]": Codec((dict,)),
     "object": Codec((NoneType, bool, int, str, bytes, tuple, dict)),
     "int | bytes": Codec((int, bytes)),

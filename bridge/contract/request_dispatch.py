@@ -17,6 +17,7 @@ from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.callers import CALLER
+from bridge.engine.findings.places import place_of_client
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.strict_mode import Strictness, strictness_of
 from bridge.engine.mechanisms import parameter_of
@@ -44,7 +45,7 @@ RULES = {
     "ecdh_without_kdf": bool,
     "weak_hash": bool,
     "system": str,
-    "place": str,
+    "place": dict,
 }
 """The rules that a client can set for its session, with their types; docs/development/protocol.md explains them."""
 
@@ -55,6 +56,7 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
     if "extractable" in fields:
         fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
     fields["run"] = run_of_client(fields.pop("run_variables", ""))
+    fields["place"] = place_of_client(fields.get("place", {}))
     fields.pop("system", None)
 
     switches = {name: fields.pop(name) for name in ClientSwitches._fields if name in fields}

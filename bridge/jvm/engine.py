@@ -19,6 +19,7 @@ from bridge.contract.protocol_frames import LENGTH_BYTES, decode_request
 from bridge.contract.request_dispatch import RULES, RequestContext, execute, refusal, session_rules
 from bridge.engine import HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.findings.callers import CALLER
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
@@ -95,7 +96,7 @@ class Channel:
         elif operation == _ENCRYPT:
             result = session.encrypt(key, mechanism, payload, parameter)
         elif operation == _NOTE_IV:
-            session.note_request(Request.IV, 0, 0, "")
+            session.note_request(Request.IV, 0, 0, NOWHERE)
         else:
             result = session.decrypt(key, mechanism, payload, parameter)
 

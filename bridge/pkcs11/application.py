@@ -12,6 +12,7 @@ from bridge.contract.remedies import for_c_program
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.clues import ClueKind
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.programs import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operations.marks import operation
@@ -94,12 +95,13 @@ class Application(ObjectCalls, Operations):
     def refused(self, _session: int, name: str, detail: str) -> None:
         """Record a call that the module has refused by itself."""
         if detail not in _OPTIONAL_FUNCTIONS:
-            self._session.record_refusal(name, detail, "", None)
+            self._session.record_refusal(name, detail, NOWHERE, None)
 
     @operation(quick=True)
     def failed(self, _session: int, function: str, code: int) -> None:
         """Record a call that has failed without a finding, in the module or here."""
-        self._session.record_failure(function[:_MAX_FUNCTION], _CODE_NAMES.get(code, hex(code)), self._program_name)
+        error = _CODE_NAMES.get(code, hex(code))
+        self._session.record_failure(function[:_MAX_FUNCTION], error, Place(program=self._program_name))
 
     def login(self, session: int, user_type: int, pin: bytes) -> None:
         """Log a crypto user in, whose PIN is ``user:password``.
@@ -185,8 +187,8 @@ def record_error(session: Session, method: str, error: HsmError) -> None:
     code = _CODE_NAMES[error.code]
     with suppress(HsmError):  # the home itself may be gone
         if error.message == _PIN_WITHOUT_USER:
-            session.record_clue(ClueKind.PIN_WITHOUT_USER, "", "")
+            session.record_clue(ClueKind.PIN_WITHOUT_USER, "", NOWHERE)
         elif error.code not in _ANSWERS and method != "mechanism":
-            session.record_clue(ClueKind.MESSAGE, f"{code}: {for_c_program(error.message)}", "")
+            session.record_clue(ClueKind.MESSAGE, f"{code}: {for_c_program(error.message)}", NOWHERE)
         if error.code is ReturnCode.DEVICE_REMOVED:  # the module ends its connection on this answer
-            session.record_failure("PKCS#11", code, "")
+            session.record_failure("PKCS#11", code, NOWHERE)

@@ -14,6 +14,7 @@ from typing import Any
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.fallbacks import GET_INSTANCE, Work
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.programs import Request
 from bridge.engine.model.profiles import Mode
 from bridge.engine.operations.marks import operation
@@ -61,7 +62,7 @@ class Operations(Calls):
                 raise HsmError(ReturnCode.MECHANISM_INVALID, "The mechanism is not a digest.")
             row.parameter(sent, {})
             operations[name] = Digest(row.digest)
-            self._session.note_request(Request.ALGORITHM, 0, 0, "")
+            self._session.note_request(Request.ALGORITHM, 0, 0, NOWHERE)
             return None
 
         with map_codes(KEY_CODES):

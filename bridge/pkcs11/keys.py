@@ -121,7 +121,7 @@ class KeyCalls(Calls):
         attributes = self._session.attributes(key)
         self._keys.handles.add(key)
         if attributes[Attribute.TOKEN]:
-            self._note(Request.PERSISTENT_KEY, key, _FUNCTIONS[call])
+            self._note(Request.NEW_KEY, key, _FUNCTIONS[call])
         else:
             self._state(session).keys.add(key)
             self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])

@@ -9,6 +9,7 @@ from bridge.cluster.rates import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.fallbacks import IMPORT, Work
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import CERTIFICATE_RATES
@@ -164,7 +165,7 @@ class ObjectCalls(KeyCalls):
         self._note(Request.ATTRIBUTES, hash((handle, *requested)), "C_GetAttributeValue")
         values = [self._key_attribute(handle, number, attributes) for number in requested]
         if int(ReturnCode.ATTRIBUTE_SENSITIVE) in values:
-            self._session.record_clue(ClueKind.NO_BYTES, "", "")
+            self._session.record_clue(ClueKind.NO_BYTES, "", NOWHERE)
         return values
 
     def _is_hidden(self, number: int, attributes: Attributes) -> bool:
@@ -289,10 +290,5 @@ class ObjectCalls(KeyCalls):
 
 
 def _search_request(template: Mapping[int, object], found: Sequence[int]) -> Request:
-    """Tell a lookup by label or ID that has found nothing, or one private or secret key, from other searches."""
-    classes = (long_bytes(ObjectClass.PRIVATE_KEY), long_bytes(ObjectClass.SECRET_KEY))
-    if template.keys().isdisjoint({Cka.LABEL, Cka.ID}):
-        return Request.SEARCH
-    if not found:
-        return Request.FOUND_NO_KEY
-    return Request.FOUND_KEY if len(found) == 1 and template.get(Cka.CLASS) in classes else Request.SEARCH
+    """Tell a lookup by label or ID that has found nothing from other searches."""
+    return Request.SEARCH if found or template.keys().isdisjoint({Cka.LABEL, Cka.ID}) else Request.FOUND_NO_KEY

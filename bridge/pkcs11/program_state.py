@@ -12,12 +12,12 @@ from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.fallbacks import Work
+from bridge.engine.findings.places import ANY_FUNCTION, NOWHERE, Place, place_as_fields
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.pkcs11 import RULES
 from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.engine.findings.rules.ways import pkcs11_place
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
@@ -44,6 +44,7 @@ KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 READ_WRITE_BIT = 1  # in the number of a session
 
 _ONLY_PATH = 1
+_MAX_PROGRAM_NAME = 128
 _ALLOWED_BY_STANDARD = frozenset(rule.name for rule in RULES if rule.effect is Effect.REFUSE)
 _STANDARD_KDFS = range(Ckd.SHA1_KDF, Ckd.SHA512_KDF + 1)
 
@@ -140,11 +141,11 @@ class Calls:
         """Record a finding, which the strict mode refuses with this code, or else with the finding's own."""
         self._has_finding = True
         with map_codes({FINDINGS[name].code: code or FINDINGS[name].code}):
-            self._session.record_finding(name, detail, "", self._work)
+            self._session.record_finding(name, detail, NOWHERE, self._work)
 
     def _note(self, request: Request, subject: int, function: str) -> None:
         """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
-        self._session.note_request(request, subject, _ONLY_PATH, pkcs11_place(self._program_name, function))
+        self._session.note_request(request, subject, _ONLY_PATH, Place(program=self._program_name, function=function))
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Record what PKCS#11 allows and AWS does not, and refuse it unless the program runs with ``standard``."""
@@ -257,7 +258,7 @@ def _words(options: Mapping[str, object], name: str) -> set[str]:
 
 
 def _program_name(options: Mapping[str, object]) -> str:
-    return str(options.get("program", "")).partition(" ")[2]
+    return str(options.get("program", "")).partition(" ")[2][:_MAX_PROGRAM_NAME]
 
 
 def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
@@ -271,7 +272,7 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
 
     # The finding clear-keys is the JCE's; PKCS#11 records secret-value instead.
     rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
-    rules["place"] = pkcs11_place(_program_name(options))
+    rules["place"] = place_as_fields(Place(program=_program_name(options), function=ANY_FUNCTION))
     if "standard" in _words(options, "behavior"):
         rules["allowed"] = _ALLOWED_BY_STANDARD
 

@@ -7,7 +7,9 @@ from collections.abc import Iterator, Mapping
 from typing import TypedDict
 
 from bridge.engine.findings.observations import DRILL, FAILED, INPUT, REPETITIONS, Observation, Outcome
+from bridge.engine.findings.places import Place
 from bridge.production.judge import REPEATS, SESSION_KEYS
+from bridge.production.place_words import describe_caller, describe_place
 
 _DRILLS = {"restarts": {"restart"}, "lost HSMs": {"lose-hsm", "replace-hsm"}, "busy HSMs": {"throttle"}}
 
@@ -62,7 +64,7 @@ def is_of_pkcs11(call: str) -> bool:
 
 def _failures(observations: Mapping[Observation, int]) -> list[FailedCall]:
     """Return the failed calls by their places, without those that the report names as refusals already."""
-    unexplained = Counter[str]()
+    unexplained = Counter[Place]()
     for each, count in observations.items():
         if each.name == FAILED or each.outcome == Outcome.LOCATED:
             unexplained[each.place] += count
@@ -73,7 +75,8 @@ def _failures(observations: Mapping[Observation, int]) -> list[FailedCall]:
     for each, count in observations.items():
         if each.name == FAILED and (unexplained[each.place] > 0 or not each.place):
             call, _, error = each.detail.partition(": ")
-            failures.append({"call": call, "error": error, "place": each.place, "count": count})
+            place = describe_caller(each.place) if is_of_pkcs11(call) else describe_place(each.place)
+            failures.append({"call": call, "error": error, "place": place, "count": count})
     return sorted(failures, key=lambda each: (each["place"], each["call"], each["error"]))
 
 

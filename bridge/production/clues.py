@@ -8,7 +8,9 @@ from typing import NamedTuple, TypedDict
 
 from bridge.engine.findings.clues import CLUE, ClueKind
 from bridge.engine.findings.observations import Observation, Outcome
+from bridge.engine.findings.places import Place
 from bridge.engine.findings.rules.table import MAY_EXPLAIN_FAILURES
+from bridge.production.place_words import describe_place
 
 
 class Clue(TypedDict):
@@ -45,7 +47,6 @@ _WORDS: Mapping[str, _Words] = {
         "Check its label, and that the user owns or shares it. Tests declare their keys in `hsmbridge.properties`, "
         "as in `key.LABEL = rsa 2048`",
     ),
-    ClueKind.UNUSED_KEY: _Words("A key was looked up, and never used."),
 }
 """The most telling kind comes first."""
 
@@ -59,10 +60,10 @@ def clues_of(observations: Mapping[Observation, int]) -> list[Clue]:
     counts = Counter[tuple[str, str]]()
     for each, count in observations.items():
         if each.name == CLUE:
-            counts[each.detail, each.place] += -count if each.outcome == Outcome.USED else count
+            counts[each.detail, describe_place(each.place)] += count
 
     clues: list[Clue] = []
-    for (detail, place), count in sorted((+counts).items()):
+    for (detail, place), count in sorted(counts.items()):
         kind, _, message = detail.partition(" ")
         if words := _WORDS.get(kind):
             clues.append(
@@ -71,9 +72,9 @@ def clues_of(observations: Mapping[Observation, int]) -> list[Clue]:
     return sorted(clues, key=lambda clue: KINDS.index(clue["kind"]))
 
 
-def telling_by_place(observations: Mapping[Observation, int]) -> dict[str, Counter[Observation]]:
+def telling_by_place(observations: Mapping[Observation, int]) -> dict[Place, Counter[Observation]]:
     """Return the observations that may explain a failure: clues, refusals and some notes."""
-    by_place = defaultdict[str, Counter[Observation]](Counter)
+    by_place = defaultdict[Place, Counter[Observation]](Counter)
     for each, count in observations.items():
         if each.name == CLUE or each.name in MAY_EXPLAIN_FAILURES or each.outcome in _OF_REFUSALS:
             by_place[each.place][each] += count

@@ -7,11 +7,11 @@ import re
 import zipfile
 import zlib
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Set
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
-from bridge.engine.findings.rules.ways import is_whole_program
+from bridge.engine.findings.places import Place, class_of_test
 from bridge.system.path_checks import is_dir, is_file
 
 Versions = Mapping[str, Mapping[str, str]]
@@ -28,27 +28,41 @@ class Code:
     def __init__(self) -> None:
         self._digests: dict[str, Mapping[str, str]] = {}
 
-    def versions(self, paths: Iterable[str], places: Iterable[str]) -> Versions:
+    def versions(self, paths: Iterable[str], places: Iterable[Place]) -> Versions:
         """Return the versions of these paths, with those of the classes that the places name."""
         found = {path: self._read(path) for path in paths}
-        known = {name for digests in found.values() for name in digests}
-        names = {WHOLE}.union(*(_classes_of(place, known) for place in set(places)))
+        names = {WHOLE}.union(*map(_Classes(found).named_in, set(places)))
         return {path: {name: each[name] for name in names & each.keys()} for path, each in found.items() if each}
 
-    def changed_path(self, earlier: Versions, place: str = "") -> str:
-        """Return a path in which a class of the place has changed, or anything if it names none; else nothing."""
-        names = _classes_of(place, {name for digests in earlier.values() for name in digests}) or {WHOLE}
-        for path, digests in earlier.items():
-            # A finding of pytest depends on its own file of tests, and on no other.
-            if place and _FILE_OF_TESTS.fullmatch(Path(path).name):
-                if Path(path).stem not in _names_in(place):
-                    continue
-                if is_dir(Path(path).parent) and not self._read(path):
-                    return path
-            now = self._read(path)
-            if now and any(now.get(name) != digests[name] for name in names & digests.keys()):
-                return path
-        return ""
+    def changed_path(self, earlier: Versions) -> str:
+        """Return a path in which anything has changed; else nothing."""
+        return next((path for path, digests in earlier.items() if self._has_changed(path, digests, {WHOLE})), "")
+
+    def outdated_places(self, earlier: Versions, places: Iterable[Place]) -> set[Place]:
+        """Return the places of which a class has changed. For one that names no class, any change counts."""
+        classes = _Classes(earlier)
+        changed = {
+            path: digests for path, digests in earlier.items() if self._read(path).get(WHOLE) != digests.get(WHOLE)
+        }
+        return {
+            place
+            for place in places
+            for path, digests in changed.items()
+            if self._ends(place, path, digests, classes.named_in(place) or {WHOLE})
+        }
+
+    def _ends(self, place: Place, path: str, digests: Mapping[str, str], names: set[str]) -> bool:
+        # A finding of pytest depends on its own file of tests, and on no other.
+        if place and _FILE_OF_TESTS.fullmatch(Path(path).name):
+            if Path(path).name != PurePosixPath(place.test.partition("::")[0]).name:
+                return False
+            if is_dir(Path(path).parent) and not self._read(path):
+                return True
+        return self._has_changed(path, digests, names)
+
+    def _has_changed(self, path: str, digests: Mapping[str, str], names: set[str]) -> bool:
+        now = self._read(path)
+        return bool(now) and any(now.get(name) != digests[name] for name in names if name in digests)
 
     def _read(self, path: str) -> Mapping[str, str]:
         if path not in self._digests:
@@ -63,19 +77,21 @@ class Code:
         return self._digests[path]
 
 
-def _classes_of(place: str, known: Set[str]) -> set[str]:
-    """Return the known classes that a place names: its own with its package, and its test's by the file alone."""
-    own, _, test = place.partition(" from ")
-    if is_whole_program(own):
-        return _classes_of(test, known)
+class _Classes:
+    """The classes that have a version."""
 
-    caller = own.partition("(")[0].rpartition(".")[0].partition("$")[0]
-    files = re.findall(r"(\w+)\.\w+:", test if caller in known else place)
-    return {name for name in known if name != WHOLE and (name == caller or name.rpartition(".")[2] in files)}
+    def __init__(self, versions: Versions) -> None:
+        self._names = {name for digests in versions.values() for name in digests} - {WHOLE}
+        self._by_simple_name = defaultdict[str, set[str]](set)
+        for name in self._names:
+            self._by_simple_name[name.rpartition(".")[2]].add(name)
 
-
-def _names_in(place: str) -> set[str]:
-    return set(re.findall(r"\w+", place))
+    def named_in(self, place: Place) -> set[str]:
+        """Return those of a place. A source file, or a place of an earlier release, tells a class only by its file."""
+        names = {class_of_test(place.test)} & self._names
+        for frame in place.frames:
+            names |= {frame.outer_class} & self._names or self._by_simple_name.get(frame.file_stem, set())
+        return names
 
 
 def _checksums(path: Path) -> Iterator[tuple[str, int]]:

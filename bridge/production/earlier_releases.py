@@ -7,8 +7,10 @@ from collections.abc import Mapping
 
 from bridge.engine.findings.habits import FEW
 from bridge.engine.findings.observations import LOST, Observation, Outcome
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.rules.table import FORBIDDEN, RETIRED
 from bridge.production.declarations import ACCEPTED, TOO_FEW_HSMS
+from bridge.production.twin_cluster import TWIN_KEYS
 
 _SERVED = "served-operations"
 """They counted the operations after a habit's requests, and dropped the habit if each request had served many."""
@@ -22,7 +24,9 @@ def upgraded(stored: Mapping[Observation, int]) -> Counter[Observation]:
             continue
 
         if each.name == "login":  # it had a mark in the place
-            each = each._replace(place="")
+            each = each._replace(place=NOWHERE)
+        if each.name == TWIN_KEYS and each.place:  # it had the number of a key there
+            each = Observation(TWIN_KEYS, f"{each.detail} {each.place.test}")
         if each.name in ("older-client", "older-daemon"):  # the counts are incomplete, and must not begin to pass
             each = each._replace(name=LOST)
         if each.name == "fips-weak-hash":

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.findings.ivs import HAS_NO_IV
 from bridge.engine.findings.observations import PROBED, SET_UP, Observation, Outcome
+from bridge.engine.findings.places import Place, place_as_fields, place_as_text
 from bridge.engine.findings.rules.jce import PARAMETERS, REPLACEABLE
 from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
@@ -16,6 +17,8 @@ from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
 from bridge.engine.findings.rules.ways import Way, way_of
 from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
+from bridge.production.place_words import describe_place
+from bridge.production.switch_advice import Switch, switches_for
 
 REPEATS = 20
 """A request is a habit if one path has repeated it so often, unless the program mostly keeps the result."""
@@ -39,6 +42,14 @@ WITH_KEYS = frozenset(
     {"generate", "import", "destroy", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive", "clear-keys"}
 )
 
+
+class Location(TypedDict):
+    """A place of a finding as its fields, with the details that the finding has there."""
+
+    place: Mapping[str, object]
+    details: list[str]
+
+
 Finding = TypedDict(
     "Finding",
     {
@@ -49,8 +60,10 @@ Finding = TypedDict(
         "use": str,
         "at-aws": str,
         "remedy": str,
+        "switches": list[Switch],  # those that the remedy asks for
         "details": list[str],
         "places": list[str],
+        "locations": list[Location],  # the same places, in the same order
         "refusals": int,  # how often the program has met a refusal
         "section": NotRequired[str],
         "verdict": NotRequired[str],  # that of a run with this finding alone
@@ -104,7 +117,8 @@ _RULINGS = {
 
 def judge(observations: Mapping[Observation, int]) -> Judgement:
     """Judge a test or a run. The result depends only on the counts, with their declarations, and not on their order."""
-    accepted = {each.name: each.declared for each in sorted(observations) if each.outcome == ACCEPTED}
+    concluded = [each for each in observations if each.outcome == ACCEPTED]
+    accepted = {each.name: each.declared for each in sorted(concluded, key=lambda each: each.declared)}
     seen_refused = {each.detail for each in observations if each.name == PROBED}
     groups = defaultdict[tuple[str, _Ruling], Counter[Observation]](Counter)
     for conclusion, count in _conclusions(observations):
@@ -216,10 +230,11 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
     """Describe a finding, with its details and places."""
     rule = FINDINGS[name]
     refusals = sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE)
-    places = sorted({each.place for each in conclusions} - {""})
+    places = _places_of(conclusions)
     details = {each.detail for each in conclusions}
-    remedy = remedy_at(rule, places, details)
-    source = rule.source_for(details, {way_of(each.place) for each in conclusions})
+    remedy = remedy_at(rule, [place for place, _ in places.values()], details)
+    ways = {way_of(each.place) for each in conclusions}
+    source = rule.source_for(details, ways)
     if rule.unless_refused and not refusals:
         remedy += f". {rule.unless_refused}"
 
@@ -231,7 +246,20 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
         "use": rule.use,
         "at-aws": rule.at_aws,
         "remedy": remedy,
+        "switches": switches_for(rule, details, ways),
         "details": sorted(details - {""}),
-        "places": places,
+        "places": list(places),
+        "locations": [{"place": place_as_fields(place), "details": sorted(its)} for place, its in places.values()],
         "refusals": refusals,
     }
+
+
+def _places_of(conclusions: Iterable[Observation]) -> dict[str, tuple[Place, set[str]]]:
+    """Return each place with its details, by its line in the report, in the order of those lines."""
+    places: dict[str, tuple[Place, set[str]]] = {}
+    for each in sorted(conclusions, key=lambda each: (describe_place(each.place), place_as_text(each.place))):
+        if each.place:
+            _, details = places.get(describe_place(each.place), (None, set()))
+            details.update(filter(None, [each.detail]))
+            places[describe_place(each.place)] = (each.place, details)
+    return places

@@ -104,13 +104,11 @@ def _tested(observations: Mapping[Observation, int]) -> list[Report]:
 
 def _twin_keys(observations: Mapping[Observation, int]) -> Report | None:
     """Return how many keys the twins have, and how many of them were used; None without a twin that has keys."""
-    keys = [each for each in observations if each.name == TWIN_KEYS and each.detail.isdecimal()]
+    details = [each.detail.partition(" ") for each in observations if each.name == TWIN_KEYS]
+    keys = [(int(total), used) for total, _, used in details if total.isdecimal()]
     if not keys:
         return None
-    return {
-        "used": sum(bool(each.place) for each in keys),
-        "total": sum({int(each.detail) for each in keys}),
-    }
+    return {"used": sum(bool(used) for _, used in keys), "total": sum({total for total, _ in keys})}
 
 
 def _smallest_twin(observations: Mapping[Observation, int]) -> Production | None:
@@ -144,7 +142,7 @@ def _operations(
 ) -> list[Report]:
     """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
     operations = []
-    for each, count in sorted(observations.items(), key=lambda item: (-item[1], item[0])):
+    for each, count in sorted(observations.items(), key=lambda item: (-item[1], item[0].name, item[0].detail)):
         if each.name in FINDINGS or each.name in _NOT_OPERATIONS:
             continue
 

@@ -17,7 +17,9 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.places import place_as_fields, place_from_fields
 from bridge.engine.findings.rules.table import FINDINGS, RETIRED
 from bridge.locate.runs import KEPT_RUNS, RUN, is_named
 from bridge.production.code_versions import Code, Versions
@@ -137,9 +139,8 @@ def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
         if part.run in runs[KEPT_RUNS:] or (not part.is_finished and code.changed_path(part.versions)):
             continue
 
-        observations = Counter(
-            {each: n for each, n in part.observations.items() if not code.changed_path(part.versions, each.place)}
-        )
+        outdated = code.outdated_places(part.versions, {each.place for each in part.observations})
+        observations = Counter({each: n for each, n in part.observations.items() if each.place not in outdated})
         tests = {name: own & observations for name, own in part.tests.items()}
         is_old = part.is_finished and not is_named(part.run) and number < len(parts) - _SEPARATE_PARTS
         key = tuple(part.versions) if is_old else number
@@ -206,7 +207,7 @@ def observations_as_json(observations: Mapping[Observation, int]) -> JsonObserva
     rows: JsonObservations = []
     for each, count in observations.items():
         name = f"{each.name} is {each.declared}" if each.declared else each.name
-        row = (name, each.detail, each.place, count)
+        row = (name, each.detail, place_as_fields(each.place), count)
         rows.append((*row, str(each.outcome)) if each.outcome else row)
     return rows
 
@@ -220,7 +221,8 @@ def observations_from_json(rows: Iterable[Any]) -> Counter[Observation]:
     observations = Counter[Observation]()
     for row in rows:
         name, _, declared = _typed(row[0], str).partition(" is ")
-        observation = Observation(name, _typed(row[1], str), _typed(row[2], str), "".join(row[4:5]), declared)
+        place = place_in(row[2]) if isinstance(row[2], str) else place_from_fields(row[2])
+        observation = Observation(name, _typed(row[1], str), place, "".join(row[4:5]), declared)
         observations[observation] += _number(_typed(row[3], int), 1, _MAX_COUNT)
     return observations
 

@@ -16,7 +16,6 @@ from bridge.engine.findings.rules.table import (
     FINDINGS,
     MAY_EXPLAIN_FAILURES,
 )
-from bridge.engine.findings.rules.ways import program_words
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.blind_spots import BlindSpots, FailedCall, is_of_pkcs11
@@ -258,17 +257,8 @@ def describe_failure(failure: FailedCall) -> str:
     if failure["count"] > 1:
         text += f", {_times(failure['count'])}"
     if failure["place"]:
-        text += f", {_where(failure)}"
+        text += f", {'called by' if is_of_pkcs11(failure['call']) else 'at'} {failure['place']}"
     return text
-
-
-def _where(failure: FailedCall) -> str:
-    place = failure["place"]
-    if not is_of_pkcs11(failure["call"]):
-        return f"at {place}"
-
-    program, separator, test = place.partition(" from ")
-    return f"called by {program_words(program)}{separator}{test}"
 
 
 def not_shown_sentence(report: Report) -> str:

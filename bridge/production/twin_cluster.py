@@ -18,7 +18,7 @@ TWIN = "twin"
 """The name of the file in a home, and of the observation that carries its content to the report."""
 
 TWIN_KEYS = "twin-keys"
-"""The same for the handles of its keys. The detail is their number, and the place that of one that was used."""
+"""The same for the handles of its keys. The detail is their number, and after a space that of one that was used."""
 
 ALLOWED_BY_PROBE = "allowed-by-probe"
 """The name of the observation for a finding, its detail, that a program has used and the cluster allows."""
@@ -82,8 +82,8 @@ def with_twin(home: Path, observations: Mapping[Observation, int]) -> Counter[Ob
 
     if handles := _text_of(home / TWIN_KEYS).split():
         numbers = {handle: str(number) for number, handle in enumerate(handles)}
-        for number in {"", *(numbers.get(each.place.partition(" ")[2], "") for each in observations)}:
-            found[Observation(TWIN_KEYS, str(len(handles)), number)] = 1
+        for number in {"", *(numbers.get(each.key.partition(" ")[2], "") for each in observations)}:
+            found[Observation(TWIN_KEYS, f"{len(handles)} {number}".rstrip())] = 1
 
     observations = _as_probed(observations, read_probed(home))
     production = production_of(_text_of(home / TWIN))

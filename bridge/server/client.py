@@ -11,6 +11,7 @@ from bridge.contract.operation_table import OPERATIONS, Operation
 from bridge.contract.release import OTHER_RELEASE, PROTOCOL, mismatch_of_daemon, mismatch_of_server, release_in
 from bridge.contract.value_encoding import InvalidValue
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.findings.places import NOWHERE, Place, place_as_fields
 from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.state.session import session_closed
@@ -116,7 +117,7 @@ def connect(
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
     failures: Literal["client", "daemon"] = "daemon",
-    place: str | None = None,
+    place: Place = NOWHERE,
 ) -> RemoteSession:
     """Open a session in a daemon, without a login.
 
@@ -156,7 +157,7 @@ def open_session(
     rules: Mapping[str, bool | str] | None = None,
     system: str | None = None,
     failures: Literal["client", "daemon"] = "daemon",
-    place: str | None = None,
+    place: Place = NOWHERE,
 ) -> RemoteSession:
     """Open a session over a new connection, or close that; :func:`connect` describes the other arguments.
 
@@ -170,9 +171,9 @@ def open_session(
         as_aws = strictness_from_env()
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
-        options = {"cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
+        options: dict[str, object] = {"cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
         options["failures"] = failures
-        options["place"] = place
+        options["place"] = place_as_fields(place) or None
         options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.places import NOWHERE, Frame, place_from_fields
 from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.declarations import Reasons
-from bridge.production.judge import FailOn, Finding, judge
+from bridge.production.judge import HANDLED, FailOn, Finding, judge
 from bridge.production.report_text import failure_lines
 from bridge.quoting import printable
 from bridge.testing.failure_clues import failure_clues
@@ -21,19 +23,24 @@ Source = Callable[[], Counter[Observation]]
 
 @dataclass(frozen=True)
 class Failure:
-    """The findings that fail a test.
+    """The findings that fail a test, the gravest first.
 
     Attributes:
         text: one line of summary, then each finding with its remedy. The caller adds how to accept one.
-        names: the gravest first.
-        refusals: those of them whose refusal the program has met, which the test can expect.
-        places: in the user's program, as the doors have recorded them. Some findings have none.
     """
 
     text: str
-    names: Sequence[str]
-    refusals: Sequence[str]
-    places: Sequence[str]
+    findings: Sequence[Finding]
+
+    @property
+    def names(self) -> list[str]:
+        """Those of the findings."""
+        return [finding["row"] for finding in self.findings]
+
+    @property
+    def refusals(self) -> list[str]:
+        """The names of those whose refusal the program has met, which the test can expect."""
+        return [finding["row"] for finding in self.findings if finding["refusals"]]
 
     def advice(self, declaration: Callable[[str, Sequence[str]], str]) -> list[str]:
         """Say how to make the test pass. ``declaration`` spells ``accept`` or ``expect`` for some names."""
@@ -55,8 +62,22 @@ class Failure:
             "names": "\n".join(self.names),
             "acceptable": "\n".join(self._acceptable()),
             "refusals": "\n".join(self.refusals),
-            "places": "\n".join(map(printable, self.places)),
+            "frames": "\n".join("\t".join(map(printable, frame)) for frame in self._frames()),
+            **switches_by_tool(self.findings),
         }
+
+    def _frames(self) -> list[Frame]:
+        """Return the lines of the first place, as a stack trace."""
+        places = (place_from_fields(each["place"]) for finding in self.findings for each in finding["locations"])
+        return [frame for frame in next(places, NOWHERE).frames if frame.file]
+
+
+def switches_by_tool(findings: Iterable[Finding]) -> dict[str, str]:
+    """Return the switches that the remedies ask for, as lines of hsmbridge.properties have them."""
+    switches = defaultdict[str, dict[str, None]](dict)
+    for each in (switch for finding in findings for switch in finding["switches"]):
+        switches[each["tool"]][each["switch"]] = None
+    return {tool: " ".join(its) for tool, its in switches.items()}
 
 
 class Check:
@@ -85,13 +106,15 @@ class Check:
         if not findings:
             return None
 
-        places = dict.fromkeys(place for finding in findings for place in finding["places"])
-        return Failure(
-            text="\n".join(failure_lines(findings, self._test)),
-            names=[finding["row"] for finding in findings],
-            refusals=[finding["row"] for finding in findings if finding["refusals"]],
-            places=list(places),
-        )
+        return Failure("\n".join(failure_lines(findings, self._test)), findings)
+
+    def other_refusals(self) -> list[Finding]:
+        """Return the refusals that the program has met and not handled, but that do not fail the test."""
+        with suppress(HsmError):  # as in :meth:`clues`
+            findings = judge(self._observations()).findings
+            met = [each for each in findings if each["refusals"] and each["section"] != HANDLED]
+            return [each for each in met if each not in self._reported]
+        return []
 
     def clues(self, failure: str) -> str:
         """Describe what else may explain the test's own error; empty if there is nothing."""

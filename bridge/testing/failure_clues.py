@@ -8,12 +8,13 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from bridge.engine.findings.callers import Recent
-from bridge.engine.findings.observations import Observation, Outcome
-from bridge.engine.findings.rules.libraries import has_line_of_team
+from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.places import Place, class_of_test
 from bridge.engine.findings.rules.table import MAY_EXPLAIN_FAILURES
 from bridge.manual import link
 from bridge.production.clues import KINDS, clues_of, telling_by_place
 from bridge.production.judge import judge
+from bridge.production.place_words import describe_place
 from bridge.production.report_words import use_sentence
 from bridge.quoting import printable
 
@@ -30,7 +31,7 @@ _KEY_CLASS = re.compile(
     r"com\.amazonaws\.cloudhsm\.jce\.provider\.(?P<name>CloudHsm\w*Key)\b(?!\.\S|[,)>])"
 )
 
-_ByPlace = Mapping[str, Counter[Observation]]
+_ByPlace = Mapping[Place, Counter[Observation]]
 
 
 class _Paragraph(NamedTuple):
@@ -57,7 +58,7 @@ class ClueLog:
     def __init__(self) -> None:
         self._test = ""
         self._of_test = Counter[Observation]()
-        self._earlier = Recent[str, Counter[Observation]]()
+        self._earlier = Recent[Place, Counter[Observation]]()
         self._of_removed: _ByPlace = {}
 
     def add(self, test: str, observations: Mapping[Observation, int]) -> None:
@@ -74,15 +75,9 @@ class ClueLog:
         """Describe what a failed test and the start-up code have done; no check has taken the ``waiting`` ones yet."""
         self._begin(test)
         own = {place: each for place, each in self._of_removed.items() if _is_called_by(test, place)}
-        earlier = dict(self._earlier)
-
-        for place, observations in telling_by_place(self._of_test + Counter(waiting)).items():
-            before = earlier.pop(place, Counter())
-            if all(each.outcome == Outcome.USED for each in observations):
-                earlier[place] = before + observations
-            else:
-                own[place] = observations
-        return _text(failure, own, dict(reversed(earlier.items())), explained)
+        own |= telling_by_place(self._of_test + Counter(waiting))
+        earlier = {place: each for place, each in reversed(self._earlier.items()) if place not in own}
+        return _text(failure, own, earlier, explained)
 
     def _begin(self, test: str) -> None:
         """End the last test. What its own code has done is no concern of other tests; the same holds for classes."""
@@ -95,21 +90,25 @@ class ClueLog:
 
         file = _file_of(self._test)
         if file and file != _file_of(test):
-            for place in [each for each in self._earlier if f"({file}." in each or not has_line_of_team(each)]:
+            for place in [each for each in self._earlier if _has_file(each, file) or not each.line_of_team]:
                 del self._earlier[place]
         self._test = test
         self._of_test = Counter()
 
 
 def _file_of(test: str) -> str:
-    """Return the outermost class in ``PACKAGE.CLASS`` or ``PACKAGE.CLASS.METHOD``; empty if there is none."""
-    return next((part.partition("$")[0] for part in test.split(".") if part[:1].isupper()), "")
+    """Return the name of a test's file, without its extension; empty if it is not known."""
+    return class_of_test(test).rpartition(".")[2]
 
 
-def _is_called_by(test: str, place: str) -> bool:
+def _has_file(place: Place, file: str) -> bool:
+    return bool(file) and any(frame.file_stem == file for frame in place.frames)
+
+
+def _is_called_by(test: str, place: Place) -> bool:
     """Return whether the test is a method, and the place names its file and no static initializer."""
-    file = _file_of(test.rpartition(".")[0])
-    return bool(file) and f"({file}." in place and "<clinit>(" not in place
+    is_start_up = any(frame.method == "<clinit>" for frame in place.frames)
+    return _has_file(place, _file_of(test.rpartition(".")[0])) and not is_start_up
 
 
 def _text(failure: str, own: _ByPlace, earlier: _ByPlace, explained: Collection[str]) -> str:
@@ -146,7 +145,7 @@ def _section(title: str, by_place: _ByPlace, most: int, explained: Collection[st
     places = defaultdict[_Paragraph, list[str]](list)
     for place, observations in by_place.items():
         if paragraph := _paragraph(observations, explained):
-            places[paragraph] += filter(None, [place])
+            places[paragraph] += filter(None, [describe_place(place)])
 
     if places:
         yield from ("", title)

@@ -35,9 +35,9 @@ class KeyOperations:
 
         operations = Counter[str]()
         for each, count in (read_uses(self._home) - self._before).items():
-            if each.place.startswith(digest):
+            if each.key.startswith(digest):
                 operations[each.name] += count
-            elif each.name in WITH_KEYS and each.detail and not each.place:
+            elif each.name in WITH_KEYS and each.detail and not each.key:
                 raise HsmError(
                     ReturnCode.FUNCTION_FAILED,
                     "The HSM has used too many labels to count the operations of each: use a new HSM for this test.",

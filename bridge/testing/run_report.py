@@ -12,9 +12,7 @@ from typing import Any
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import FAILED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.engine.findings.rules.ways import is_whole_program
 from bridge.locate.runs import named_run
-from bridge.production.blind_spots import is_of_pkcs11
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect
 from bridge.production.report import report_of
@@ -49,25 +47,14 @@ def observations_in(home: Path, *, take: bool = False) -> Counter[Observation]:
 
 
 def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Observation]:
-    """Make a test the place of findings and failures that have none, and leave out what the fixtures choose.
-
-    A place that is only the name of a program, such as keytool, gets the test after it.
-    """
+    """Add a test to the places of findings and failures without a line, and leave out what the fixtures choose."""
     placed = Counter[Observation]()
     for each, count in observations.items():
-        if not each.place and each.name in _PLACED_IN_TESTS:
-            each = each._replace(place=test)
-        elif test and _is_placed_in_program(each):
-            each = each._replace(place=f"{each.place} from {test}")
+        if each.name in _PLACED_IN_TESTS and not (each.place.frames or each.place.test):
+            each = each._replace(place=each.place._replace(test=test))
         if each.name not in _CHOSEN_BY_FIXTURES:
             placed[each] += count
     return placed
-
-
-def _is_placed_in_program(observation: Observation) -> bool:
-    if observation.name == FAILED and is_of_pkcs11(observation.detail):
-        return True
-    return is_whole_program(observation.place) and observation.name in _PLACED_IN_TESTS
 
 
 def build_report(observations: Counter[Observation], rate: int | None = None) -> dict[str, Any]:

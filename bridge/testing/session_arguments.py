@@ -13,6 +13,7 @@ from typing import Any, get_args
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
 from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.fallbacks import Work
+from bridge.engine.findings.places import Place
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attribute_rules import parse
 from bridge.engine.mechanisms.parameters import Parameter
@@ -22,7 +23,7 @@ from bridge.engine.model.settings import MtlsEnforcement
 
 __tracebackhide__ = True  # pytest would print passwords
 
-_NAMED = (Approval, Certificate, ClueKind, KeyQuorum, MtlsEnforcement, Request, Role, Service, Work)
+_NAMED = (Approval, Certificate, ClueKind, KeyQuorum, MtlsEnforcement, Place, Request, Role, Service, Work)
 _CLASSES: Mapping[str, Any] = {"bool": bool, "str": str} | {cls.__name__: cls for cls in _NAMED}
 """By type annotation."""
 

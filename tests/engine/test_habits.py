@@ -9,8 +9,10 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, SessionRules
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.habits import FEW, Repeats
 from bridge.engine.findings.observations import NO_COUNTS, Observation, PendingCounts
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
 from bridge.production.judge import CACHED_KEYS, REPEATS, SESSION_KEYS, judge
@@ -42,7 +44,7 @@ def is_habit(requests, operations=1):
     observations = PendingCounts()
     repeats = Repeats(observations)
     for number, (subject, path) in enumerate(requests):
-        repeats.requested(SEARCHES, subject, path, "here", number * operations)
+        repeats.requested(SEARCHES, subject, path, place_in("here"), number * operations)
         for _ in range(operations):
             repeats.used(subject)
     return judge(dict(observations.drain())).verdict == "may-fail"
@@ -85,7 +87,7 @@ def test_memory_stops_growing():
 
 
 def search_and_use(session, key):
-    session.note_request(Request.SEARCH, key, PATH, "here")
+    session.note_request(Request.SEARCH, key, PATH, place_in("here"))
     session.encrypt(key, MechanismType.AES_ECB, bytes(16))
 
 
@@ -98,7 +100,7 @@ def test_a_search_is_a_habit_if_it_serves_few_operations_with_its_key(cluster, o
     keys = [new_aes(session)] * own + [new_aes(session)] * other
     found = keys[0] if own else new_aes(session)
     for _ in range(2 * REPEATS):
-        session.note_request(Request.SEARCH, found, PATH, "here")
+        session.note_request(Request.SEARCH, found, PATH, place_in("here"))
         for key in keys:
             session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     assert (SEARCHES in habits(cluster)) is expected
@@ -133,7 +135,7 @@ def test_a_periodic_refresh_of_many_keys_is_no_habit(cluster, used):
     keys = [new_aes(session) for _ in range(30)]
     for _ in range(2 * REPEATS):
         for key in keys:
-            session.note_request(Request.SEARCH, key, PATH, "here")
+            session.note_request(Request.SEARCH, key, PATH, place_in("here"))
         for number in range(60):
             session.encrypt(keys[number % used], MechanismType.AES_ECB, bytes(16))
     assert SEARCHES not in habits(cluster)
@@ -148,7 +150,7 @@ def test_a_search_in_another_thread_is_a_habit_unless_it_is_a_refresh(cluster, s
     with ThreadPoolExecutor(1) as timer:
         for _ in range(2 * REPEATS):
             for _ in range(searches):
-                timer.submit(session.note_request, Request.SEARCH, key, PATH, "here").result()
+                timer.submit(session.note_request, Request.SEARCH, key, PATH, place_in("here")).result()
             for _ in range(operations):
                 session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     assert (SEARCHES in habits(cluster)) is is_habit
@@ -176,20 +178,20 @@ def test_only_the_searches_of_the_program_are_counted(cluster):
     session = client(cluster)
     session.find({})
     assert Observation("find") not in read_uses(cluster.home)
-    session.note_request(Request.SEARCH, 0, 0, "")
+    session.note_request(Request.SEARCH, 0, 0, NOWHERE)
     client(cluster, None).find({})
     assert read_uses(cluster.home)[Observation("find")] == 2
 
 
 def test_a_request_without_a_login_is_ignored(cluster):
-    cluster.open_session(SessionRules(program="one")).note_request(Request.SEARCH, 1, PATH, "here")
+    cluster.open_session(SessionRules(program="one")).note_request(Request.SEARCH, 1, PATH, place_in("here"))
     assert not read_uses(cluster.home)
 
 
 def pile(session, count, **attributes):
     keys = [new_aes(session, **attributes) for _ in range(count)]
     for key in keys:
-        session.note_request(Request.SESSION_KEY, key, PATH, "here")
+        session.note_request(Request.SESSION_KEY, key, PATH, place_in("here"))
     return keys
 
 
@@ -206,7 +208,7 @@ def test_a_pile_of_session_keys_is_named_until_the_program_clears_it(cluster):
 def test_a_pile_stays_named_if_only_the_end_of_its_session_clears_it(cluster):
     session = client(cluster)
     for key in pile(session, SESSION_KEYS):
-        session.note_request(Request.ABANDONED_KEY, key, PATH, "")
+        session.note_request(Request.ABANDONED_KEY, key, PATH, NOWHERE)
         session.destroy(key)
     session.logout()
     assert PILE in habits(cluster)
@@ -266,8 +268,8 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     def work(numbers):
         """Ask from new places, and from one that repeats; return the blocks in memory and the bytes in files."""
         for number in numbers:
-            session.note_request(Request.ATTRIBUTES, number + 1, number + 1, f"line {number}")
-            session.record_finding("hkdf", str(number), f"line {number}")
+            session.note_request(Request.ATTRIBUTES, number + 1, number + 1, place_in(f"line {number}"))
+            session.record_finding("hkdf", str(number), place_in(f"line {number}"))
             search_and_use(session, key)
         files = sum(file.stat().st_size for file in (cluster.home / "uses").iterdir())
         return sys.getallocatedblocks(), files
@@ -286,7 +288,7 @@ def test_wrapping_is_an_operation_that_a_search_serves(cluster, wraps, is_habit)
     key = new_aes(session)
     payload = new_aes(session)
     for _ in range(2 * REPEATS):
-        session.note_request(Request.SEARCH, key, PATH, "here")
+        session.note_request(Request.SEARCH, key, PATH, place_in("here"))
         for _ in range(wraps):
             session.wrap(key, ZERO_PAD, payload)
     assert (SEARCHES in habits(cluster)) is is_habit

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk, jar_path
@@ -15,7 +16,7 @@ from support.short_lived import QUICK_START
 
 NAME = "NONEwithECDSAinP1363Format"
 REFUSAL = f"java.security.NoSuchAlgorithmException: no such algorithm: {NAME} for provider CloudHSM."
-USE = Observation("ecdsa-p1363", NAME, "Findings.main(Findings.java:14)")
+USE = Observation("ecdsa-p1363", NAME, place_in("Findings.main(Findings.java:14)"))
 
 
 def findings(home: Path) -> set[Observation]:

@@ -2,12 +2,13 @@
 
 from contextlib import closing
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.store.home.stored_counts import StoredCounts, read_uses, take_uses
 
 
 def test_it_is_read_and_cleared_while_its_process_counts(tmp_path):
-    long = Observation("key-usage", "", "a place " * 60 + "at its end")
+    long = Observation("key-usage", "", place_in("a place " * 60 + "at its end"))
     with closing(StoredCounts(tmp_path)) as counts:
         counts.add(long)
         assert take_uses(tmp_path) == {long: 1}

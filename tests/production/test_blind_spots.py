@@ -7,6 +7,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import DRILL, FAILED, INPUT, Observation, Outcome
 from bridge.engine.mechanisms.parameters import Eddsa, Gcm, Oaep, RsaAesKeyWrap
 from bridge.engine.operations.session_rules import SessionRules
@@ -131,7 +132,9 @@ def test_inputs_and_repeats_of_tests_do_not_add_up(home, session):
 )
 @pytest.mark.parametrize("form", [lines, markdown_lines])
 def test_failures_are_listed_under_any_verdict_and_change_none(others, verdict, form):
-    failures = {Observation(FAILED, "Cipher.doFinal: BadPaddingException", f"A.b(A.java:{n})"): 2 for n in range(21)}
+    failures = {
+        Observation(FAILED, "Cipher.doFinal: BadPaddingException", place_in(f"A.b(A.java:{n})")): 2 for n in range(21)
+    }
     report = report_of(failures | others)
     text = "\n".join(form(report))
     assert report["verdict"] == verdict
@@ -145,7 +148,7 @@ def test_failures_are_listed_under_any_verdict_and_change_none(others, verdict, 
     ("name", "outcome", "shown"), [("key-usage", Outcome.REFUSED, 7), ("unregistered-provider", "", 7), ("hkdf", "", 3)]
 )
 def test_a_finding_about_failed_calls_shows_each_of_their_lines(name, outcome, shown):
-    report = report_of({Observation(name, "", f"A.b(A.java:{line})", outcome): 1 for line in range(7)})
+    report = report_of({Observation(name, "", place_in(f"A.b(A.java:{line})"), outcome): 1 for line in range(7)})
     assert "\n".join(lines(report)).count("A.java") == shown
     assert "\n".join(lines(report, verbose=True)).count("A.java") == 7
 
@@ -153,8 +156,8 @@ def test_a_finding_about_failed_calls_shows_each_of_their_lines(name, outcome, s
 @pytest.mark.parametrize(("failures", "is_listed"), [(2, False), (3, True)])
 def test_a_refusal_is_not_listed_again_as_a_failure(failures, is_listed):
     observations = {
-        Observation("key-usage", "", "A.b(A.java:1)", Outcome.REFUSED): 2,
-        Observation(FAILED, "Signature.sign: SignatureException", "A.b(A.java:1)"): failures,
+        Observation("key-usage", "", place_in("A.b(A.java:1)"), Outcome.REFUSED): 2,
+        Observation(FAILED, "Signature.sign: SignatureException", place_in("A.b(A.java:1)")): failures,
     }
     assert bool(report_of(observations)["blind-spots"]["failures"]) == is_listed
 
@@ -211,6 +214,6 @@ def test_only_the_report_tells_the_jdks_mgf1_from_damage(home, session, operatio
         with pytest.raises(HsmError) as refused:
             getattr(session, operation)(private, number, ciphertext, *template, parameter(M.SHA256))
         errors.add((refused.value.code, refused.value.message))
-        session.record_failure(operation, "an error", place)
+        session.record_failure(operation, "an error", place_in(place))
         assert notes(home).get("oaep-of-the-jdk") == (None if place == "damaged" else ["intact"])
     assert len(errors) == 1

@@ -6,11 +6,9 @@ from contextlib import closing
 import pytest
 
 from bridge.cluster import Cluster
-from bridge.engine import MechanismType
 from bridge.engine.findings.clues import CLUE, ClueKind, stored_message
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import FAILED, Observation, Outcome
-from bridge.engine.findings.programs import Request
-from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.operations.doors import Door
 from bridge.engine.operations.session_rules import SessionRules
 from bridge.production.collection import collect
@@ -19,11 +17,10 @@ from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_text import lines
 from bridge.store.home.stored_counts import StoredCounts, read_uses, take_uses
 from bridge.testing.failure_clues import ClueLog
-from support.engine.samples import new_aes
 from support.users import log_in
 
 SIGNED = {Observation("sign", "RSA 2048"): 1}
-UNUSED = {Observation(CLUE, ClueKind.UNUSED_KEY, "App.start(App.java:3)"): 1}
+NOT_FOUND = {Observation(CLUE, ClueKind.NO_KEY, place_in("App.start(App.java:3)")): 1}
 
 
 @pytest.fixture
@@ -34,10 +31,6 @@ def session(home):
 
 def text_of(observations, **options):
     return " ".join(" ".join(lines(report_of(observations), **options)).split())
-
-
-def unused(observations):
-    return {clue["place"]: clue["count"] for clue in report_of(observations)["clues"] if clue["kind"] == "unused-key"}
 
 
 @pytest.mark.parametrize(
@@ -64,8 +57,8 @@ def test_a_message_is_stored_without_labels(message, stored):
 
 def test_ever_new_messages_leave_the_room_to_findings(home, session):
     for number in range(2000):
-        session.record_clue(ClueKind.MESSAGE, f"{number} bytes were given.", "App.run(App.java:1)")
-    session.record_finding("hkdf", "", "App.run(App.java:2)")
+        session.record_clue(ClueKind.MESSAGE, f"{number} bytes were given.", place_in("App.run(App.java:1)"))
+    session.record_finding("hkdf", "", place_in("App.run(App.java:2)"))
     report = report_of(collect(home))
 
     assert report["verdict"] == "may-fail"
@@ -78,29 +71,21 @@ def test_a_remote_client_without_a_login_records_only_its_pin_and_begins_no_run(
         for number in range(3):
             remote = cluster.open_session(SessionRules(door=Door.CERTIFICATE, run=f"run {number}"))
             for kind in ClueKind:
-                remote.record_clue(kind, "Its own text.", "its own place")
+                remote.record_clue(kind, "Its own text.", place_in("its own place"))
 
     assert [(each["kind"], each["place"]) for each in report_of(collect(home))["clues"]] == [("pin-without-user", "")]
     assert [file.name for file in (home / "uses").iterdir() if file.suffix] == []
 
 
-def test_a_key_is_unused_until_the_hsm_works_with_it_even_in_a_later_test(home, session):
-    first, second = new_aes(session), new_aes(session)
-    collect(home, take=True)
-    for key in (first, second):
-        session.note_request(Request.FOUND_KEY, key, 1, "start")
-    of_start = collect(home, take=True)
+def test_a_stored_clue_about_an_unused_key_is_left_out():
+    stored = {Observation(CLUE, "unused-key", place_in("App.start(App.java:3)")): 1}
 
-    for _ in range(2):
-        session.note_request(Request.FOUND_KEY, first, 2, "test")
-        session.encrypt(first, MechanismType.CLOUDHSM_AES_GCM, b"", Gcm(b"", b""))
-
-    assert unused(of_start) == {"start": 2}
-    assert unused(of_start + collect(home)) == {"start": 1}
+    assert report_of(stored)["clues"] == []
+    assert ClueLog().text("shop.ATest.first", "", stored, ()) == ""
 
 
 def test_a_long_observation_is_read_whole(tmp_path):
-    one, other = (Observation(CLUE, "message " + "ä" * 200, "a" * 500 + end, Outcome.USED) for end in "12")
+    one, other = (Observation(CLUE, "message " + "ä" * 200, place_in("a" * 500 + end), Outcome.STORED) for end in "12")
     with closing(StoredCounts(tmp_path)) as counts:
         counts.add(one, 2)
         counts.add(other)
@@ -109,41 +94,43 @@ def test_a_long_observation_is_read_whole(tmp_path):
     assert take_uses(tmp_path) == {one: 2, other: 1}
 
 
-def test_without_its_whole_text_an_observation_keeps_its_beginning_and_its_outcome(tmp_path):
+def test_without_its_whole_text_an_observation_keeps_its_name_and_its_outcome(tmp_path):
     with closing(StoredCounts(tmp_path)) as counts:
-        counts.add(Observation("key-usage", "", "a" * 500, Outcome.REFUSED))
+        counts.add(Observation("key-usage", "", place_in("a" * 500), Outcome.REFUSED))
     with (tmp_path / "uses" / "0").open("r+b") as file:
         file.truncate(256 * 1024)  # all that earlier releases wrote
 
     (read,) = read_uses(tmp_path)
-    assert (read.name, read.place[:200], read.outcome) == ("key-usage", "a" * 200, Outcome.REFUSED)
+    assert read == Observation("key-usage", outcome=Outcome.REFUSED)
 
 
 def test_an_empty_run_with_a_clue_keeps_its_verdict_and_shows_the_clue():
-    text = text_of(UNUSED)
+    text = text_of(NOT_FOUND)
 
-    assert report_of(UNUSED)["verdict"] == "empty"
+    assert report_of(NOT_FOUND)["verdict"] == "empty"
     assert "nothing to judge" not in text
     assert "no program has run" not in text
-    assert "and never used. at App.start(App.java:3)" in text
+    assert "= rsa 2048`. at App.start(App.java:3)" in text
 
 
 def test_a_run_that_fails_shows_its_clues():
-    assert "and never used. at App.start(App.java:3)" in text_of(SIGNED | UNUSED | {Observation("ecdsa-p1363"): 1})
+    assert "= rsa 2048`. at App.start(App.java:3)" in text_of(SIGNED | NOT_FOUND | {Observation("ecdsa-p1363"): 1})
 
 
 def test_a_pass_only_points_to_its_clues():
-    assert "App.java" not in text_of(SIGNED | UNUSED)
-    assert text_of(SIGNED | UNUSED).endswith("and for what else the HSM saw.")
-    assert "App.java" in text_of(SIGNED | UNUSED, verbose=True)
-    assert [each["operation"] for each in report_of(SIGNED | UNUSED)["operations"]] == ["sign"]
+    assert "App.java" not in text_of(SIGNED | NOT_FOUND)
+    assert text_of(SIGNED | NOT_FOUND).endswith("and for what else the HSM saw.")
+    assert "App.java" in text_of(SIGNED | NOT_FOUND, verbose=True)
+    assert [each["operation"] for each in report_of(SIGNED | NOT_FOUND)["operations"]] == ["sign"]
 
 
 def test_a_failed_call_has_its_message_once():
     failed = Counter(
         [
-            Observation(FAILED, "Cipher.unwrap: InvalidKeyException", "A.b(A.java:1)"),
-            Observation(CLUE, "message Cipher.unwrap: InvalidKeyException: It is [not](there).", "A.b(A.java:1)"),
+            Observation(FAILED, "Cipher.unwrap: InvalidKeyException", place_in("A.b(A.java:1)")),
+            Observation(
+                CLUE, "message Cipher.unwrap: InvalidKeyException: It is [not](there).", place_in("A.b(A.java:1)")
+            ),
         ]
     )
 
@@ -152,7 +139,7 @@ def test_a_failed_call_has_its_message_once():
 
 
 def test_an_inferred_failure_is_named_right_under_the_verdict():
-    report = report_of(SIGNED | {Observation("kept-login", "", "A.b(A.java:1)"): 1})
+    report = report_of(SIGNED | {Observation("kept-login", "", place_in("A.b(A.java:1)")): 1})
     verdict, doubt, *_ = lines(report)
 
     assert (report["verdict"], verdict) == ("passes", "hsmbridge: Nothing was used that AWS is known to refuse.")
@@ -174,26 +161,16 @@ def test_an_inferred_failure_is_named_right_under_the_verdict():
     ],
 )
 def test_the_remedy_is_for_whoever_makes_the_call(place, remedy):
-    (finding,) = report_of({Observation("provider-by-key-ec", "", place): 1})["may-be-refused"]
+    (finding,) = report_of({Observation("provider-by-key-ec", "", place_in(place)): 1})["may-be-refused"]
 
     assert remedy in finding["remedy"]
 
 
 def test_markdown_of_an_empty_run_has_the_notes_that_may_explain_it():
-    text = "\n".join(markdown_lines(report_of({Observation("null-encoding", "", "A.b(A.java:1)"): 1})))
+    text = "\n".join(markdown_lines(report_of({Observation("null-encoding", "", place_in("A.b(A.java:1)")): 1})))
 
     assert "**null-encoding**" in text
     assert "A.b(A.java:1)" in text
-
-
-def test_a_key_of_the_set_up_that_an_earlier_test_has_used_is_no_clue():
-    lookup = Observation(CLUE, ClueKind.UNUSED_KEY, "shop.ATest.setUp(ATest.java:3)")
-    log = ClueLog()
-    log.add("shop.ATest", {lookup: 1})
-    assert "never used" in log.text("shop.ATest.first", "", {}, ())
-
-    log.add("shop.ATest.first", {lookup._replace(outcome=Outcome.USED): 1})
-    assert log.text("shop.ATest.second", "", {}, ()) == ""
 
 
 @pytest.mark.parametrize(
@@ -207,7 +184,7 @@ def test_a_key_of_the_set_up_that_an_earlier_test_has_used_is_no_clue():
 )
 def test_another_class_gets_only_the_clues_of_the_applications_own_start(place, is_kept):
     log = ClueLog()
-    log.add("shop.ATest", {Observation(CLUE, ClueKind.NO_KEY, place): 1})
+    log.add("shop.ATest", {Observation(CLUE, ClueKind.NO_KEY, place_in(place)): 1})
 
     assert "not found" in log.text("shop.ATest$Nested.first", "", {}, ())
     assert ("not found" in log.text("shop.BTest.first", "", {}, ())) == is_kept

@@ -2,6 +2,7 @@
 
 import pytest
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.ivs import HAS_NO_IV
 from bridge.engine.findings.observations import SET_UP, Observation, Outcome
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
@@ -15,7 +16,9 @@ IN_LIBRARY = "io.vendor.tokens.Signer.sign(Signer.java:5), called from main(App.
 
 def seen(name, detail="", place="", **counts):
     """Return a signature, and the outcomes of a finding."""
-    outcomes = {Observation(name, detail, place, Outcome[outcome]): count for outcome, count in counts.items()}
+    outcomes = {
+        Observation(name, detail, place_in(place), Outcome[outcome]): count for outcome, count in counts.items()
+    }
     return {Observation("sign", "AES"): 1, **outcomes}
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, ObjectClass
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
 from bridge.production.report import report_of
@@ -98,5 +99,5 @@ def test_copies_on_other_hsms_are_not_second_keys(home):
 def test_the_line_replaces_the_test_as_the_place(home, session):
     for line in (1, 2):
         key = new_aes(session, **ORDERS)
-        session.note_request(Request.PERSISTENT_KEY, key, 0, f"A.b(A.java:{line})")
+        session.note_request(Request.NEW_KEY, key, 0, place_in(f"A.b(A.java:{line})"))
     assert places(home, "a test") == ["A.b(A.java:2)"]

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.table import FINDINGS
@@ -16,7 +17,7 @@ IN_SANTUARIO = "org.apache.xml.security.algorithms.SignatureAlgorithm.sign(Signa
 
 def remedy(nearest, entry):
     place = f"{nearest} via {entry}, called from signs(ShopTest.java:1)"
-    return remedy_at(FINDINGS["key-in-other-provider"], [place], [""])
+    return remedy_at(FINDINGS["key-in-other-provider"], [place_in(place)], [""])
 
 
 @pytest.mark.parametrize(
@@ -46,6 +47,6 @@ def test_a_team_that_calls_the_library_itself_needs_no_such_sentence(nearest, en
 def test_a_containers_report_has_the_command_for_its_manual_in_one_line(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_CONTAINER", "1")
     place = f"{IN_SANTUARIO}, called from signs(ShopTest.java:1)"
-    printed = lines(report_of({Observation("key-in-other-provider", "", place): 1}))
+    printed = lines(report_of({Observation("key-in-other-provider", "", place_in(place)): 1}))
 
     assert any(re.search(r"`docker run .* \| tar -x`", line) for line in printed)

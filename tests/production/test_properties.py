@@ -9,6 +9,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, KeyType, MechanismType, SessionRules
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.programs import Request
 from bridge.engine.model.profiles import Mode
 from bridge.production.collection import collect
@@ -50,7 +51,7 @@ def verdict_of(tmp_path_factory):
             "other": lambda job: session.encrypt(other, MechanismType.AES_ECB, b"other data" + job.to_bytes(6)),
             "sign": lambda job: session.sign(other, MechanismType.AES_CMAC, job.to_bytes(16)),
             "generate": lambda _: session.destroy(new_aes(session)),
-            "search": lambda job: session.note_request(Request.SEARCH, aes, job, "here"),
+            "search": lambda job: session.note_request(Request.SEARCH, aes, job, place_in("here")),
         }
 
         def run(steps):

@@ -13,6 +13,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import LOST, TESTED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
@@ -44,7 +45,7 @@ def run_program(home: Path, *findings: tuple[str, ...]) -> None:
         session.check_use("sign", private, MechanismType.ECDSA, None, bytes(32))
         session.destroy(new_aes(session))
         for finding in findings:
-            session.record_finding(*finding)
+            session.record_finding(*finding[:2], *map(place_in, finding[2:]))
 
 
 def test_operations_are_counted_exactly_and_add_up_over_runs(home):
@@ -81,9 +82,9 @@ def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
 def test_many_places_leave_room_for_every_row(tmp_path):
     with closing(StoredCounts(tmp_path)) as uses:
         for number in range(2000):
-            uses.counter(Observation("hkdf", f"{number}\t\n", "é" * 500 + str(number)))[0] += 1
+            uses.counter(Observation("hkdf", f"{number}\t\n", place_in("é" * 500 + str(number))))[0] += 1
         for name in (*FINDINGS, *"abcdefghijklmnop"):
-            uses.counter(Observation(name, "detail", "place"))[0] += 1
+            uses.counter(Observation(name, "detail", place_in("place")))[0] += 1
     found = Counter[str]()
     for use, count in read_uses(tmp_path).items():
         found[use.name] += count

@@ -202,7 +202,7 @@ def test_a_second_report_of_one_process_counts_nothing_twice(file):
     writer = RunReport()
     writer.publish(counted([SIGNED]))
     writer.publish(counted([SIGNED]))
-    assert json.loads(file.read_text())["uses"] == [list(SIGNED)]
+    assert counted(json.loads(file.read_text())["uses"]) == counted([SIGNED])
 
 
 def test_the_end_of_the_input_writes_the_report(file):

@@ -12,6 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.production.collection import record_twin
+from bridge.production.report_file import observations_from_json
 from bridge.production.report_file import observations_from_json as counted
 from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.stored_counts import StoredCounts, add_uses
@@ -140,7 +141,7 @@ def test_many_steps_take_few_parts_and_lose_nothing(file, classes):
         RunReport().publish(counted([SIGNED]))
     content = json.loads(file.read_text())
     assert len(content["parts"]) <= 34
-    assert sorted(content["uses"]) == [list(REFUSED), [*SIGNED[:3], 50]]
+    assert observations_from_json(content["uses"]) == observations_from_json([REFUSED, [*SIGNED[:3], 50]])
 
 
 def test_named_runs_share_a_file_without_clearing_each_other(file, monkeypatch):

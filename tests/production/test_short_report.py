@@ -6,6 +6,7 @@ import re
 import pytest
 
 from bridge.engine.findings.clues import CLUE
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.ivs import HAS_NO_IV
 from bridge.engine.findings.observations import (
     AVAILABILITY_CHECK,
@@ -17,6 +18,7 @@ from bridge.engine.findings.observations import (
     Observation,
     Outcome,
 )
+from bridge.engine.findings.places import Place
 from bridge.engine.findings.rules.jce import REPLACEABLE
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FINDINGS
@@ -36,17 +38,17 @@ ORDINARY = [
     Observation(AVAILABILITY_CHECK),
     Observation(INPUT, "AES-GCM 16000 20"),
     Observation(REPETITIONS, " 3"),
-    Observation(CLUE, "no-key", PLACE),
+    Observation(CLUE, "no-key", place_in(PLACE)),
     *map(Observation, ABOUT_THE_MACHINE | ABOUT_THE_SET_UP),
 ]
 
 OF_PROGRAMS = [rule for rule in FINDINGS.values() if rule.name not in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP]
-NEEDS = [Observation(rule.name, "", PLACE) for rule in OF_PROGRAMS if rule.effect is Effect.NEED]
+NEEDS = [Observation(rule.name, "", place_in(PLACE)) for rule in OF_PROGRAMS if rule.effect is Effect.NEED]
 NOTES = [
-    *(Observation(rule.name, "", PLACE) for rule in OF_PROGRAMS if rule.effect is Effect.TELL),
-    Observation("algorithm-parameters", REPLACEABLE, PLACE),
-    Observation("certificate-rate", "read", PLACE),
-    Observation("gcm-iv-not-read", HAS_NO_IV, PLACE),
+    *(Observation(rule.name, "", place_in(PLACE)) for rule in OF_PROGRAMS if rule.effect is Effect.TELL),
+    Observation("algorithm-parameters", REPLACEABLE, place_in(PLACE)),
+    Observation("certificate-rate", "read", place_in(PLACE)),
+    Observation("gcm-iv-not-read", HAS_NO_IV, place_in(PLACE)),
 ]
 
 
@@ -66,7 +68,9 @@ def test_a_pass_with_three_notes_has_at_most_fourteen_lines():
     chance = random.Random(115)
     for _ in range(300):
         notes = chance.sample(NOTES, 3)
-        notes += [each._replace(place="A.b(A.java:1)") for each in notes if each.name not in ABOUT_FAILED_CALLS]
+        notes += [
+            each._replace(place=place_in("A.b(A.java:1)")) for each in notes if each.name not in ABOUT_FAILED_CALLS
+        ]
         needs = chance.sample(NEEDS, chance.randrange(len(NEEDS)))
         passed = report(*ORDINARY, *notes, *needs, rate=2000)
 
@@ -91,25 +95,27 @@ def test_a_note_takes_one_line_with_its_place_and_verbose_has_the_rest(note):
 
 def test_a_note_counts_its_other_places_unless_calls_have_failed_there():
     def at_three_places(name):
-        return text(SIGNED, *(Observation(name, "", f"A.b(A.java:{line})") for line in (1, 2, 3)))
+        return text(SIGNED, *(Observation(name, "", place_in(f"A.b(A.java:{line})")) for line in (1, 2, 3)))
 
     assert ", at A.b(A.java:1) and 2 more places\n" in at_three_places("null-encoding")
     assert "(A.java:1)\n    at A.b(A.java:2)\n    at A.b(A.java:3)\n" in at_three_places("missing-service")
 
 
 def test_a_note_that_may_explain_a_failure_has_its_remedy_if_no_key_has_worked():
-    assert "Remedy: " in text(Observation("null-encoding", "", PLACE))
+    assert "Remedy: " in text(Observation("null-encoding", "", place_in(PLACE)))
 
 
 def test_a_handled_refusal_takes_one_line():
     outcomes = (Outcome.REFUSED, Outcome.FELL_BACK)
-    refusals = [Observation("too-much-data", "", f"A.b(A.java:{line})", each) for line in (1, 2) for each in outcomes]
+    refusals = [
+        Observation("too-much-data", "", place_in(f"A.b(A.java:{line})"), each) for line in (1, 2) for each in outcomes
+    ]
     line = "  too-much-data: refused 2 times, and then done in another way, at A.b(A.java:1) and 1 more place"
     assert line in text(ENCRYPTED, *refusals).splitlines()
 
 
 def test_a_pass_in_markdown_is_short_too():
-    notes = [Observation(name, "", PLACE) for name in ("kept-login", "null-encoding", "label-in-use")]
+    notes = [Observation(name, "", place_in(PLACE)) for name in ("kept-login", "null-encoding", "label-in-use")]
     assert len(list(markdown_lines(report(*ORDINARY, *notes)))) <= 14
 
 
@@ -147,14 +153,14 @@ def test_a_program_with_only_secret_keys_gets_no_advice_on_certificates(name):
     ],
 )
 def test_a_failure_in_pkcs11_names_its_program_and_has_its_message(program, test, where):
-    failure = Observation(FAILED, "C_Decrypt: CKR_ENCRYPTED_DATA_INVALID", program)
+    failure = Observation(FAILED, "C_Decrypt: CKR_ENCRYPTED_DATA_INVALID", Place(program=program))
     message = Observation(CLUE, "message CKR_ENCRYPTED_DATA_INVALID: The padding is wrong.")
     printed = text(*of_test(test, dict.fromkeys([ENCRYPTED, failure, message], 1)))
     assert f"\n  C_Decrypt: CKR_ENCRYPTED_DATA_INVALID, {where}\n    The padding is wrong.\n" in printed
 
 
 def test_a_pass_explains_a_pin_without_a_user():
-    failure = Observation(FAILED, "C_Login: CKR_PIN_INCORRECT", "java")
+    failure = Observation(FAILED, "C_Login: CKR_PIN_INCORRECT", place_in("java"))
     assert "`USER:PASSWORD`" in text(ENCRYPTED, failure, Observation(CLUE, "pin-without-user"))
 
 

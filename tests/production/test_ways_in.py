@@ -7,9 +7,11 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, SessionRules
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation, Outcome
+from bridge.engine.findings.places import ANY_FUNCTION, Place
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, FINDINGS
-from bridge.engine.findings.rules.ways import Way, pkcs11_place, way_of
+from bridge.engine.findings.rules.ways import Way, way_of
 from bridge.pkcs11.keys import _FUNCTIONS
 from bridge.production.collection import collect
 from bridge.production.judge import Finding, finding_for, judge
@@ -32,7 +34,7 @@ def finding(home, name: str, test: str = "") -> Finding:
 
 
 def at(name: str, place: str, detail: str = "") -> Finding:
-    return finding_for(name, {Observation(name, detail, place, Outcome.REFUSED): 1})
+    return finding_for(name, {Observation(name, detail, place_in(place), Outcome.REFUSED): 1})
 
 
 @pytest.mark.parametrize(
@@ -44,8 +46,8 @@ def at(name: str, place: str, detail: str = "") -> Finding:
         (IN_JJWT, Way.LIBRARY),
         ("keytool from shop.Signer.signs", Way.JDK_TOOL),
         ("a PKCS#11 call", Way.PKCS11),
-        *((pkcs11_place("nginx", function), Way.PKCS11) for function in _FUNCTIONS.values()),
-        (pkcs11_place("javaw.exe"), Way.SUNPKCS11),
+        *((f"{function} in nginx", Way.PKCS11) for function in _FUNCTIONS.values()),
+        ("a PKCS#11 call in javaw.exe", Way.SUNPKCS11),
         ("a PKCS#11 call in java.exe from shop.Signer.signs", Way.SUNPKCS11),
         ("C_GenerateKey in keytool", Way.SUNPKCS11),
         ("cloudhsm-cli key wrap aes-no-pad from test_keys.py::test_wrap", Way.COMMAND),
@@ -53,7 +55,7 @@ def at(name: str, place: str, detail: str = "") -> Finding:
     ],
 )
 def test_a_place_tells_its_way(place, way):
-    assert way_of(place) is way
+    assert way_of(place_in(place)) is way
 
 
 def test_a_refused_command_is_the_place_and_its_remedies_work(home):
@@ -75,13 +77,13 @@ def test_a_refused_command_is_the_place_and_its_remedies_work(home):
 
 
 def test_each_finding_but_those_about_the_machine_gets_the_place_of_its_session(home):
-    place = pkcs11_place("nginx")
+    place = Place(program="nginx", function=ANY_FUNCTION)
     with closing(Cluster(home)) as cluster:
         session = log_in(cluster, "alice", SessionRules(place=place))
         session.record_finding("final-without-update")
         session.record_finding("other-system")
 
-    assert finding(home, "final-without-update")["places"] == [place]
+    assert finding(home, "final-without-update")["places"] == ["a PKCS#11 call in nginx"]
     assert finding(home, "other-system")["places"] == []
 
 
@@ -102,8 +104,8 @@ def test_a_tool_of_sdk_3_is_the_place(home):
 
 def test_a_line_of_code_comes_before_the_place_of_the_session(home):
     with closing(Cluster(home)) as cluster:
-        session = cluster.open_session(SessionRules(place="hsmbridge key list"))
-        session.record_refusal("key-usage", "", "App.main(App.java:1)", None)
+        session = cluster.open_session(SessionRules(place=place_in("hsmbridge key list")))
+        session.record_refusal("key-usage", "", place_in("App.main(App.java:1)"), None)
 
     assert finding(home, "key-usage")["places"] == ["App.main(App.java:1)"]
 

@@ -3,9 +3,8 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
-from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.production.judge import HANDLED, judge
@@ -16,6 +15,12 @@ from provider.maps import PROVIDER
 
 SURROUNDINGS = {"no-configuration", "other-system", "other-jdk", "wrong-address"}
 """Rows that depend on the machine and the way to the engine."""
+
+
+class Found(NamedTuple):
+    name: str
+    detail: str
+    place: str
 
 
 def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at: Jvm | None = None) -> Any:
@@ -38,20 +43,20 @@ def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at:
 
 
 @contextmanager
-def recording(home: Path) -> Iterator[list[Observation]]:
+def recording(home: Path) -> Iterator[list[Found]]:
     """Give the findings of a block, each with each of its details, without needs and handled refusals.
 
     Habits are left out too. The tests of a process share one JVM, so its habits depend on the tests that ran before.
     tests/testing/test_java.py proves them, with a program of its own.
     """
     before = read_uses(home)
-    found: list[Observation] = []
+    found: list[Found] = []
     yield found
     left_out = (Effect.NEED, Effect.HABIT, Effect.LOSS)
     names = {name for name, rule in FINDINGS.items() if rule.effect not in left_out} - SURROUNDINGS
     names.remove("keystore-never-stored")  # most tests have no reason to store; report/test_caught.py proves it
     found += sorted(
-        Observation(each["row"], detail, " ".join(each["places"]))
+        Found(each["row"], detail, " ".join(each["places"]))
         for each in judge(read_uses(home) - before).findings
         if each["row"] in names and each["section"] != HANDLED
         for detail in each["details"] or [""]

@@ -66,7 +66,7 @@ def test_only_public_methods_work_without_login(shared, valid):
             with refused(ReturnCode.USER_NOT_LOGGED_IN):
                 peer.call(method, *valid[1][method])
         for method in PUBLIC - {"activate"}:
-            arguments = {**valid[1], "partialKeys": ([1],), "recordFinding": ("hkdf", "", "")}[method]
+            arguments = {**valid[1], "partialKeys": ([1],), "recordFinding": ("hkdf", "", {})}[method]
             assert peer.call(method, *arguments) == valid[0].call(method, *arguments)
 
 

@@ -9,6 +9,7 @@ import pytest
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
 from bridge.engine.findings.clues import ClueKind
+from bridge.engine.findings.places import NOWHERE
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.mechanisms.parameters import Hkdf, Iv
@@ -115,10 +116,10 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "sign": lambda s: s.sign(NOBODYS, M.ECDSA, bytes(32), approval=NO_APPROVAL),
     "strictness": lambda s: s.strictness,
     "record_finding": lambda s: s.record_finding("no-such-row"),
-    "record_failure": lambda s: s.record_failure("C_Sign", "CKR_DATA_INVALID", ""),
-    "record_clue": lambda s: s.record_clue(ClueKind.MESSAGE, "The key is gone.", ""),
-    "record_refusal": lambda s: s.record_refusal("no-such-row", "", "", None),
-    "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, ""),
+    "record_failure": lambda s: s.record_failure("C_Sign", "CKR_DATA_INVALID", NOWHERE),
+    "record_clue": lambda s: s.record_clue(ClueKind.MESSAGE, "The key is gone.", NOWHERE),
+    "record_refusal": lambda s: s.record_refusal("no-such-row", "", NOWHERE, None),
+    "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, NOWHERE),
     "timeouts": lambda s: s.timeouts(),
     "tokens": lambda s: s.tokens(),
     "trust_anchors": lambda s: s.trust_anchors(),

@@ -10,6 +10,7 @@ import pytest
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_FAILED_LOGINS
@@ -419,7 +420,7 @@ def test_the_report_stays_as_it_is(place):
     place.checkpoints.save()
     new_key(session)
     for _ in range(SESSION_KEYS):
-        session.note_request(Request.SESSION_KEY, new_key(session, token=False), 1, "Signer.java:7")
+        session.note_request(Request.SESSION_KEY, new_key(session, token=False), 1, place_in("Signer.java:7"))
     uses = read_uses(place.hsm.home)
     assert "session-keys-never-destroyed" in {use.name for use in uses}
 

@@ -6,6 +6,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FORBIDDEN
@@ -70,14 +71,14 @@ def accept(checks, reasons):
 
 def search(session, key, times):
     for _ in range(times):
-        session.note_request(Request.SEARCH, key, PATH, PLACE)
+        session.note_request(Request.SEARCH, key, PATH, place_in(PLACE))
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
 
 
 def pile_up(session, number):
     keys = [new_aes(session) for _ in range(number)]
     for key in keys:
-        session.note_request(Request.SESSION_KEY, key, PATH, PLACE)
+        session.note_request(Request.SESSION_KEY, key, PATH, place_in(PLACE))
     return keys
 
 
@@ -108,7 +109,7 @@ def test_a_refusal_by_the_mode_counts_as_it_does_for_the_verdict(checks, cluster
 
 
 def test_a_failure_has_a_summary_the_remedy_and_the_places(checks, session):
-    session.record_finding(REFUSED, "SHA256withECDSAinP1363Format", PLACE)
+    session.record_finding(REFUSED, "SHA256withECDSAinP1363Format", place_in(PLACE))
     session.record_finding(DOUBT)
     failure = checks.check("test_sign", FailOn.MAY_FAIL)
 
@@ -117,20 +118,20 @@ def test_a_failure_has_a_summary_the_remedy_and_the_places(checks, session):
     assert summary.endswith(f"({REFUSED}). Also: {DOUBT}.")
     assert [line for line in rest if "Place" in line] == [f"  Place: {PLACE}", "  Place: test_sign"]
     assert sum(line.startswith("  Remedy: ") for line in rest) == 2
-    assert failure.places == [PLACE]
+    assert failure.findings[0]["places"] == [PLACE]
 
 
 def test_a_finding_fails_only_its_test_and_stays_in_the_report(checks, session):
     session.record_finding(REFUSED)
     assert failing(checks) == [REFUSED]
     assert failing(checks) == []
-    assert (REFUSED, "", "a test", 1) in checks.rows()
+    assert (REFUSED, "", {"test": "a test"}, 1) in checks.rows()
 
 
 def test_uses_that_no_check_has_named_get_the_given_name(checks, session):
     checks.test = "SigningTest"
     session.record_finding(REFUSED)
-    assert (REFUSED, "", "SigningTest", 1) in checks.rows()
+    assert (REFUSED, "", {"test": "SigningTest"}, 1) in checks.rows()
     assert failing(checks) == [REFUSED]
 
 
@@ -185,23 +186,23 @@ def test_places_never_run_out(checks, session, home):
     for test in range(40):
         places = sorted(f"Test{test}.java:{line}" for line in range(100))
         for place in places:
-            session.record_finding(REFUSED, "", place)
+            session.record_finding(REFUSED, "", place_in(place))
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
-        assert checks.check("a test", FailOn.FAILS).places == places
+        assert checks.check("a test", FailOn.FAILS).findings[0]["places"] == places
 
-    assert ("encrypt", "AES", "", 40) in checks.rows()
+    assert ("encrypt", "AES", {}, 40) in checks.rows()
     assert len(list((home / FOLDER).iterdir())) <= 4
 
 
 def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(checks, session):
     new_aes(session)
-    session.record_finding(REFUSED, "", "before")
+    session.record_finding(REFUSED, "", place_in("before"))
     accept(checks, {REFUSED: "Only\nin tests"})
-    session.record_finding(REFUSED, "", "meanwhile")
+    session.record_finding(REFUSED, "", place_in("meanwhile"))
     accept(checks, {})
-    session.record_finding(REFUSED, "", "after")
+    session.record_finding(REFUSED, "", place_in("after"))
 
-    assert checks.check("a test", FailOn.FAILS).places == ["after", "before"]
+    assert checks.check("a test", FailOn.FAILS).findings[0]["places"] == ["after", "before"]
     (accepted,) = build_report(checks.observations())["accepted"]
     assert accepted["reason"] == "Only in tests"
     assert accepted["places"] == ["meanwhile"]

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.quoting import printable, printable_json
 from bridge.system.shells import POSIX, POWERSHELL
 from bridge.testing.hsm import TemporaryHsm
@@ -22,7 +23,8 @@ TEXTS = {COMMANDS!r}
 
 @pytest.mark.parametrize("text", TEXTS, ids=range(len(TEXTS)))
 def test_fails(cloudhsm, text):
-    cloudhsm.session.record_finding("ecdsa-p1363", text, text)
+    from bridge.engine.findings.places import Place
+    cloudhsm.session.record_finding("ecdsa-p1363", text, Place(test=text))
 
 
 @pytest.mark.parametrize("text", ["##[error]name"])
@@ -71,7 +73,7 @@ def test_label_of_a_twin_stays_text(tmp_path, text):
 @pytest.mark.parametrize("form", ["text", "markdown", "json"])
 def test_report_has_no_command(text, form):
     with TemporaryHsm(as_aws=False, fail_on="never") as hsm:
-        hsm.session.record_finding("ecdsa-p1363", text, text)
+        hsm.session.record_finding("ecdsa-p1363", text, place_in(text))
         hsm.session.record_finding("hkdf")
         report = run(hsm.home, {}, "report", "--format", form, "--accept", f"hkdf={text}")
 

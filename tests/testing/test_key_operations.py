@@ -5,6 +5,7 @@ import json
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
+from bridge.engine.findings.earlier_places import place_in
 from bridge.production.report_text import lines
 from bridge.testing.hsm import TemporaryHsm
 from support.engine.samples import new_aes, refused
@@ -59,7 +60,7 @@ def test_too_many_labels_give_no_wrong_count_and_leave_room_for_findings(hsm):
     with refused(ReturnCode.FUNCTION_FAILED, "too many labels"):
         hsm.operations("999")
 
-    hsm.session.record_finding("ecdsa-p1363", "", "here")
+    hsm.session.record_finding("ecdsa-p1363", "", place_in("here"))
     assert hsm.report()["refused"][0]["places"] == ["here"]
 
 

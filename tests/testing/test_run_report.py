@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from bridge.locate.runs import RUN_VARIABLES
+from bridge.production.place_words import describe_place
 from bridge.production.report_file import observations_from_json as counted
 from bridge.testing.run_report import RunReport, of_test
 from support.run_files import publish
@@ -16,7 +17,7 @@ SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 def test_only_findings_without_a_place_get_the_name_of_the_test():
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
-    assert [each.place for each in of_test("test_keys", counted(rows))] == [
+    assert [describe_place(each.place) for each in of_test("test_keys", counted(rows))] == [
         "",
         "test_keys",
         "Keys.java:7",

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.rules.ways import Way
@@ -152,7 +153,7 @@ def test_a_password_is_sent_to_a_file(stock):
 
 def test_a_program_and_a_tool_each_get_their_remedy():
     rule = FINDINGS["key-without-label"]
-    observations = {Observation(rule.name, place=place): 1 for place in ("App.main(App.java:1)", "keytool")}
+    observations = {Observation(rule.name, place=place_in(place)): 1 for place in ("App.main(App.java:1)", "keytool")}
 
     (finding,) = judge(of_test("test_keys.py::test_new", observations)).findings
 

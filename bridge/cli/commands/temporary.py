@@ -75,7 +75,7 @@ def temporary(aws: bool, **values: Any) -> None:
                       count each operation since the last check or reset
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,
-                      the answer has "text", and lines of "names" and "places"
+                      the answer has "text", and lines of "names" and "frames"
       NAME test TEST  the place for findings that no check takes
       NAME report     the "text" of its report
       NAME endpoint   its "host", its "port", and the file of its "ca"

@@ -17,6 +17,7 @@ from bridge.cluster import Cluster
 from bridge.contract.failed_calls import record_failed_call
 from bridge.engine import HsmError, Session
 from bridge.engine.findings.fallbacks import fingerprint
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.rules.rule import Effect
@@ -54,15 +55,15 @@ def finding_of_command(command: str) -> str | None:
     return _FINDING_OF.get(command) or _FINDING_OF.get(verb)
 
 
-def command_place() -> str:
+def command_place() -> Place:
     """Return the place of the findings of a session that the running command opens; empty outside a command."""
     context = click.get_current_context(silent=True)
     if context is None:
-        return ""
+        return NOWHERE
 
     program = "cloudhsm-cli" if selection.tree_cli() else "hsmbridge"
     is_interactive = context.find_root().obj is not None  # later commands share the session
-    return f"{program} {'interactive' if is_interactive else command_name()}".rstrip()
+    return Place(program=program, command="interactive" if is_interactive else command_name())
 
 
 def note_command(hsm: Session | Path) -> None:
@@ -119,7 +120,7 @@ def recording_errors(session: Session) -> Iterator[None]:
 def note_message(session: Session, message: bytes) -> None:
     """Say which message the next signature is for, because the HSM may get only its digest."""
     with suppress(HsmError):  # the signature itself reports such an error
-        session.note_request(Request.MESSAGE, fingerprint(message), 0, "")
+        session.note_request(Request.MESSAGE, fingerprint(message), 0, NOWHERE)
 
 
 def note_login(session: Session) -> None:

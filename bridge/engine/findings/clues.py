@@ -3,18 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from enum import StrEnum
-
-from bridge.engine.findings.callers import Recent
-from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 
 CLUE = "clue"
 """The name of their observations. The detail is a :class:`ClueKind`, and after a space any message."""
 
 _MAX_MESSAGE = 400
 _MAX_READ = 4096  # of a client's message
-_MAX_PLACES = 256  # of one unused key
 
 _STRICT_MODE = "strict mode refuses a program"
 
@@ -37,7 +32,6 @@ class ClueKind(StrEnum):
     NO_BYTES = "no-bytes"  # the JDK, Python or a program of PKCS#11 has asked for a key's bytes in vain
     NO_CERTIFICATE = "no-certificate"  # a keystore had none for a private key
     NO_KEY = "no-key"  # a lookup has found nothing
-    UNUSED_KEY = "unused-key"  # it has found a key; the outcome USED takes that back
 
 
 def stored_message(message: str) -> str:
@@ -51,32 +45,3 @@ def stored_message(message: str) -> str:
     line = " ".join(message[:_MAX_READ].split())
     text = _HANDLE.sub("", _USERS_TEXT.sub("…", _OPTION_VALUE.sub(r"\1 …", line)))
     return text if len(text) <= _MAX_MESSAGE else f"{text[: _MAX_MESSAGE - 1]}…"
-
-
-class Lookups:
-    """Observes whether one program uses the keys that it has looked up. Not thread-safe."""
-
-    def __init__(self, observations: ObservationCounts) -> None:
-        self._observations = observations
-        self._unused = Recent[int, Counter[Observation]]()
-        self.begin_round()
-
-    def begin_round(self) -> None:
-        """Forget all but the keys that wait for their first use: tests use those of the start-up code."""
-        self._used = Recent[int, None]()
-
-    def found(self, handle: int, place: str) -> None:
-        """Observe that the program has asked for a private or secret key, and got it."""
-        if handle in self._used:
-            return
-        clue = Observation(CLUE, ClueKind.UNUSED_KEY, place)
-        lookups = self._unused.keep(handle, self._unused.get(handle, Counter()))
-        if clue in lookups or len(lookups) < _MAX_PLACES:
-            lookups[clue] += 1
-            self._observations.add(clue)
-
-    def used(self, handle: int) -> None:
-        """Observe that the HSM works with a key. Once in a round is enough."""
-        self._used.keep(handle, None)
-        for clue, times in self._unused.pop(handle, Counter()).items():
-            self._observations.add(clue._replace(outcome=Outcome.USED), times)

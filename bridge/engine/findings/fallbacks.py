@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+from bridge.engine.findings.places import Place
 
 GET_INSTANCE = "getInstance"
 GET_SERVICE = "getService"
@@ -118,7 +119,7 @@ class Fallbacks:
         if work.data:
             refused.work = work
 
-    def locate(self, place: str) -> None:
+    def locate(self, place: Place) -> None:
         """Observe the place of the calling thread's latest refusal, unless it has one."""
         refused = self.threads.get(CALLER.thread)
         if refused is None or refused.refusals[-1].place or not place:

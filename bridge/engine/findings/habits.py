@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.observations import REPETITIONS, Observation, ObservationCounts, Outcome
+from bridge.engine.findings.places import Place
 
 FEW = 10
 """The resolution of these observations: so few repeats, keys or operations are not told from none."""
@@ -42,7 +43,7 @@ class Repetitions:
 class _Path:
     """The counts of one path. They are stored once it has more than a few repeats, or keys at once."""
 
-    def __init__(self, observations: ObservationCounts, habit: str, place: str) -> None:
+    def __init__(self, observations: ObservationCounts, habit: str, place: Place) -> None:
         self.counts = Counter[Outcome]()
         self.keys = 0
         self.evicts = False
@@ -98,7 +99,7 @@ class Repeats:
         self._paths = Recent[tuple[str, int], _Path]()
         self._asked = Recent[tuple[_Path, int], int]()
 
-    def requested(self, habit: str, subject: int, number: int, place: str, operations: int) -> None:
+    def requested(self, habit: str, subject: int, number: int, place: Place, operations: int) -> None:
         """Note a request about a subject, such as a key, after so many operations of the program.
 
         It is a repeat if the path had asked about the subject before an earlier operation. So it is none to search each
@@ -179,7 +180,7 @@ class SessionKeys:
         """Return whether the program has enough keys for a cache or a leak."""
         return len(self._keys) > FEW
 
-    def made(self, handle: int, number: int, place: str) -> None:
+    def made(self, handle: int, number: int, place: Place) -> None:
         """Observe a new key, unless it is known."""
         if handle in self._keys:
             return

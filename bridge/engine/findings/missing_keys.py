@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from bridge.engine.findings.callers import Recent
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
-from bridge.engine.findings.rules.ways import is_whole_program
+from bridge.engine.findings.places import Place
 
 _FINDING = "data-under-session-key"
 
@@ -20,7 +20,7 @@ class _Substitute:
     """A secret or private session key, where it was generated, and how often its use was observed."""
 
     handle: int
-    place: str = ""
+    place: Place
     times_observed: int = 0
 
 
@@ -40,17 +40,17 @@ class MissingKeys:
         """Note a search for a label that has found nothing."""
         self._labels.keep(hash(label), None)
 
-    def generated(self, handle: int, labels: Mapping[int, str], place: str = "") -> None:
+    def generated(self, handle: int, labels: Mapping[int, str], place: Place) -> None:
         """Note a secret or private session key. ``labels`` has its label by its handle, and that of its public key."""
         if any(hash(label) in self._labels for label in labels.values()):
             substitute = _Substitute(handle, place)
             for each in labels:
                 self._substitutes.keep(each, substitute)
 
-    def locate(self, handle: int, place: str) -> None:
+    def locate(self, handle: int, place: Place) -> None:
         """Note where the program has generated a key."""
         substitute = self._substitutes.get(handle)
-        if substitute is not None and (not substitute.place or is_whole_program(substitute.place)):
+        if substitute is not None and not substitute.place.frames:
             substitute.place = place
 
     def used(self, operation: str, handle: int) -> None:

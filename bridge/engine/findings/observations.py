@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from enum import StrEnum
 from typing import NamedTuple, override
 
+from bridge.engine.findings.places import NOWHERE, Place
+
 AVAILABILITY_CHECK = "availability-check"
 """The name for token keys that were created or found while the key availability check was on."""
 
@@ -48,7 +50,6 @@ class Outcome(StrEnum):
     WENT_ON = "went-on"  # After asking, the program has used an algorithm for the same kind of key.
     IV_READ = "iv-read"  # The program has read the IV that the HSM generated.
     STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
-    USED = "used"  # The HSM has worked with a key that the program had looked up.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
     # A use has been counted again with its place. In counts that earlier releases have stored, it also stands for
     # a late login, a fallback or a read IV.
@@ -74,21 +75,22 @@ class Observation(NamedTuple):
     Attributes:
         name: a finding's, or an operation's.
         detail: for example an algorithm, or the kind of an operation's key; never a secret or a label.
-        place: where in the user's program it happened. For an operation, the :func:`label_digest` of its key,
-            and after a space the handle of a token key.
+        place: where in the user's program it happened.
         outcome: an :class:`Outcome`.
         declared: what the team had declared about the finding then; see :mod:`bridge.production.declarations`.
+        key: for an operation, the :func:`label_digest` of its key, and after a space the handle of a token key.
     """
 
     name: str
     detail: str = ""
-    place: str = ""
+    place: Place = NOWHERE
     outcome: str = ""
     declared: str = ""
+    key: str = ""
 
     def without_key(self) -> Observation:
         """Return an operation without the digest of its key, and any other observation as it is."""
-        return self._replace(place="") if self.place.startswith("#") else self
+        return self._replace(key="") if self.key else self
 
 
 def label_digest(masking_key: bytes, label: str) -> str:
@@ -123,7 +125,7 @@ class ObservationCounts:
 
         Maximums do not add up. So a reader gets each as one observation, whose detail ends with a space and the number.
         """
-        counter = self.counter(Observation(name, detail, "", Outcome.MAXIMUM))
+        counter = self.counter(Observation(name, detail, outcome=Outcome.MAXIMUM))
         if counter[0] < number:
             counter[0] = number
 

@@ -7,11 +7,10 @@ from enum import StrEnum
 from typing import Self, override
 
 from bridge.engine.findings.callers import CALLER, Recent
-from bridge.engine.findings.clues import Lookups
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
 from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
-from bridge.engine.findings.labels_in_use import LabelsInUse
 from bridge.engine.findings.missing_keys import MissingKeys
+from bridge.engine.findings.new_keys import NewKeys
 from bridge.engine.findings.observations import ObservationCounts
 from bridge.engine.findings.rules.ways import JDK_TOOLS
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
@@ -26,11 +25,10 @@ class Request(StrEnum):
     CONNECTION = "connection"
     LOGIN = "login"
     SEARCH = "search"
-    FOUND_KEY = "found-key"  # a search for one key, which has found a private or secret one
-    FOUND_NO_KEY = "found-no-key"
+    FOUND_NO_KEY = "found-no-key"  # a search for one key, in vain
     ATTRIBUTES = "attributes"
     SESSION_KEY = "session-key"
-    PERSISTENT_KEY = "persistent-key"
+    NEW_KEY = "new-key"  # any other: a persistent key, or the copy of a key in software
     ABANDONED_KEY = "abandoned-key"  # the client is about to destroy a session key that the program has left behind
     ALGORITHM = "algorithm"  # the program uses an algorithm; the subject is its family
     REFUSAL = "refusal"  # the thread's last call has failed, at this place
@@ -50,7 +48,7 @@ class Program(Locking):
 
     Attributes:
         operations: the number of its operations with keys.
-        missing_keys, lookups: the only parts that outlast a round, because tests use the keys of the start-up code.
+        missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
         causes: for a thread, the finding that explains why its latest call fails.
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
@@ -58,7 +56,6 @@ class Program(Locking):
     def __init__(self, observations: ObservationCounts, *, counts_repetitions: bool = False) -> None:
         self.observations = observations
         self.missing_keys = MissingKeys(observations)
-        self.lookups = Lookups(observations)
         self._counts_repetitions = counts_repetitions
         self.operations = 0
         self.is_watched = False
@@ -72,13 +69,12 @@ class Program(Locking):
     def _begin(self, counting_round: int) -> None:
         self._round = counting_round
         self.missing_keys.begin_round()
-        self.lookups.begin_round()
         self.fallbacks = Fallbacks(self.observations)
         self.repeats = Repeats(self.observations)
         self.repetitions = Repetitions(self.observations, is_counting=self._counts_repetitions)
         self.causes = Recent[int, str]()
         self.session_keys = SessionKeys(self.observations)
-        self.labels_in_use = LabelsInUse(self.observations)
+        self.new_keys = NewKeys(self.observations)
 
     def __enter__(self) -> Self:
         counting_round = self.observations.round()

@@ -7,6 +7,7 @@ from functools import reduce
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
@@ -17,7 +18,6 @@ VARIABLE = "HSMBRIDGE_AS_AWS"
 LEAVE_COMMAND = "hsmbridge strict off"
 
 _MAX_DETAIL = 64
-_MAX_PLACE = 560
 
 _WITH_LABELS = frozenset({"key-without-label", "keytool-inside", "entry-twice"})
 """Findings whose detail is a label, which is for the message only: the counts are not encrypted."""
@@ -110,12 +110,7 @@ def short_detail(detail: str) -> str:
     return detail[:_MAX_DETAIL]
 
 
-def short_place(place: str) -> str:
-    """Return as much of a client's place as is recorded."""
-    return place[:_MAX_PLACE]
-
-
-def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Observation:
+def observation_of(name: str, detail: str, place: Place, outcome: Outcome) -> Observation:
     """Return a finding as it is recorded.
 
     Raises:
@@ -124,7 +119,7 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
     if name not in FINDINGS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}.", finding=NO_FINDING)
     detail = "" if name in _WITH_LABELS else short_detail(detail)
-    return Observation(name, detail, short_place(place), outcome)
+    return Observation(name, detail, place, outcome)
 
 
 def outcome_of(observations: ObservationCounts, strictness: Strictness, name: str) -> Outcome:
@@ -143,7 +138,7 @@ def _refuses(observations: ObservationCounts, strictness: Strictness, name: str)
 
 
 def record_finding(
-    observations: ObservationCounts, strictness: Strictness, name: str, detail: str = "", place: str = ""
+    observations: ObservationCounts, strictness: Strictness, name: str, detail: str = "", place: Place = NOWHERE
 ) -> None:
     """Record a finding outside a session. For a limit, the caller has already found that it is exceeded.
 
@@ -156,7 +151,7 @@ def record_finding(
         raise strict_refusal(observations, name, detail, place)
 
 
-def strict_refusal(observations: ObservationCounts, name: str, detail: str, place: str) -> HsmError:
+def strict_refusal(observations: ObservationCounts, name: str, detail: str, place: Place) -> HsmError:
     """Return the strict mode's error for a finding that is recorded."""
     rule = FINDINGS[name]
     remedy = remedy_at(rule, [place], [detail])

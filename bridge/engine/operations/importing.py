@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.fallbacks import IMPORT
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
-from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, key_type_of
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of
 from bridge.engine.keys.import_checks import import_value
 from bridge.engine.model.audit import Entry, Opcode
 from bridge.engine.model.objects import HsmObject
@@ -38,7 +38,6 @@ class KeyImport(Part):
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
                 _require_implicit_import(self._hsm.settings)
-                self._context.record_finding("software-key-in-init")
 
             session_key = {**template, Attribute.TOKEN: False}
             return self._import([session_key], entry, is_implicit=True)[0]
@@ -66,6 +65,9 @@ class KeyImport(Part):
         for given in templates:
             with self._context.attempt(work_of(IMPORT, given)):
                 keys.append(self._parse_import(user, given))
+
+        if is_implicit and any(key.object_class is not ObjectClass.PUBLIC_KEY for key in keys):
+            self._context.record_finding("software-key-in-init")
 
         # It is not known what AWS does with the software key of an operation.
         if not is_implicit and any(key.key_type is KeyType.ML_DSA for key in keys):

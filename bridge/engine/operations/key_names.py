@@ -38,8 +38,7 @@ def record_reused_labels(context: Context, named: Sequence[HsmObject]) -> None:
 
     for obj in named:
         if obj.label and context.hsm.has_key_with_label(obj.label, partial(_is_rival, obj)):
-            with context.session.program as program:
-                program.labels_in_use.given(obj.handle, context.place_of("label-in-use"))
+            context.record_finding("label-in-use")
 
 
 def _is_rival(obj: HsmObject, other: HsmObject) -> bool:

@@ -9,6 +9,7 @@ from bridge.engine.errors import HsmError
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
 from bridge.engine.findings.ivs import UNREAD_IV
+from bridge.engine.findings.new_keys import ABOUT_NEW_KEYS
 from bridge.engine.findings.observations import (
     INPUT,
     NO_COUNTS,
@@ -18,9 +19,10 @@ from bridge.engine.findings.observations import (
     Outcome,
     label_digest,
 )
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, detail_of
-from bridge.engine.findings.strict_mode import observation_of, outcome_of, short_place, strict_refusal
+from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MIN_RSA_BITS
@@ -54,13 +56,13 @@ class Observer:
             return self.observations
         return self.session.before_login
 
-    def place_of(self, name: str, place: str = "") -> str:
+    def place_of(self, name: str, place: Place) -> Place:
         """Return the place that the client has given, or else its session's; none for a finding about the machine."""
         if place or name in ABOUT_THE_MACHINE:
             return place
-        return short_place(self.rules.place)
+        return self.rules.place
 
-    def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
+    def record_finding(self, name: str, detail: str = "", place: Place = NOWHERE, work: Work | None = None) -> None:
         """See :meth:`Session.record_finding`."""
         if name == self.rules.exempt_from:
             return
@@ -78,13 +80,16 @@ class Observer:
 
     def observe(self, observation: Observation, work: Work | None) -> None:
         """Count a finding. If it is a refusal or a request, watch for what follows it."""
+        awaits_place = observation.name in ABOUT_NEW_KEYS and not observation.place
         observation = observation._replace(place=self.place_of(observation.name, observation.place))
         self.observations_for_findings.add(observation)
-        if observation.outcome == Outcome.DONE:
+        if observation.outcome == Outcome.DONE and not awaits_place:
             return
 
         with self.session.program as program:
-            if work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
+            if observation.outcome == Outcome.DONE:
+                program.new_keys.found(observation)
+            elif work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
                 program.fallbacks.asked(work.key, observation)
             elif self.session.user is not None:
                 program.fallbacks.refused(observation, work or Work(""))
@@ -94,11 +99,15 @@ class Observer:
         name = finding_of(error)
         if name and not error.is_recorded:
             error.is_recorded = True
-            self.observe(Observation(name, detail_of(error), "", Outcome.REFUSED), work)
+            self.observe(Observation(name, detail_of(error), NOWHERE, Outcome.REFUSED), work)
 
     @contextmanager
     def attempt(self, work: Work) -> Iterator[None]:
         """Observe whether the block's work is refused, or succeeds."""
+        if self.session.program.new_keys.threads:
+            with self.session.program as program:
+                program.new_keys.forget()
+
         try:
             yield
         except HsmError as error:
@@ -129,7 +138,7 @@ class Observer:
         if Attribute.TOKEN not in key.allowed:
             with self.session.program as program:
                 labels = {each.handle: each.label for each in (key, *public)}
-                program.missing_keys.generated(key.handle, labels, short_place(self.rules.place))
+                program.missing_keys.generated(key.handle, labels, self.rules.place)
 
     def count_iv(self) -> None:
         """Count an IV that the HSM has made, and that the program has yet to read from its client."""
@@ -165,14 +174,13 @@ class Observer:
         self.record_key_kind(obj.attributes)
         with self.session.program as program:
             program.missing_keys.used(operation, obj.handle)
-            program.lookups.used(obj.handle)
 
         kind = obj.key_type.title
         if obj.key_type in (KeyType.RSA, KeyType.EC):
             kind += f" {size_name(obj.attributes)}"
         digest = label_digest(self.hsm.masker.key, obj.label)
         key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
-        return self.observations.key_counter(Observation(operation, kind, key))
+        return self.observations.key_counter(Observation(operation, kind, key=key))
 
     def record_key_kind(self, attributes: Attributes) -> None:
         """Record the finding for a kind of key that some types or modes of HSM lack."""

@@ -10,8 +10,9 @@ from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
 from bridge.engine.findings.keystore_entries import add_entry, settle_entry
 from bridge.engine.findings.observations import FAILED, Observation, ObservationCounts, Outcome
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.programs import Request
-from bridge.engine.findings.strict_mode import observation_of, short_detail, short_place
+from bridge.engine.findings.strict_mode import observation_of, short_detail
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
 
@@ -22,12 +23,12 @@ _HABITS: Mapping[Request, str] = {
     Request.ATTRIBUTES: "attributes-for-each-operation",
 }
 
-_ABOUT_IVS: Mapping[Request, Callable[[ObservationCounts, str, str], None]] = {
+_ABOUT_IVS: Mapping[Request, Callable[[ObservationCounts, str, Place], None]] = {
     Request.NEW_IV: locate_iv,
     Request.IV: read_iv,
 }
 
-_ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, str], None]] = {
+_ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, Place], None]] = {
     Request.NEW_ENTRY: add_entry,
     Request.SETTLED_ENTRY: settle_entry,
 }
@@ -41,7 +42,7 @@ class ProgramRequests(Part):
     """
 
     @operation(quick=True, later=1)
-    def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
+    def record_finding(self, name: str, detail: str = "", place: Place = NOWHERE, work: Work | None = None) -> None:
         """Record that the program does something that may fail with AWS.
 
         Raises:
@@ -50,7 +51,7 @@ class ProgramRequests(Part):
         self._context.record_finding(name, detail, place, work)
 
     @operation(quick=True)
-    def record_refusal(self, name: str, detail: str, place: str, work: Work | None) -> None:
+    def record_refusal(self, name: str, detail: str, place: Place, work: Work | None) -> None:
         """Record that the client itself has refused a call, as AWS's client does.
 
         Raises:
@@ -59,7 +60,7 @@ class ProgramRequests(Part):
         self._context.observe(observation_of(name, detail, place, Outcome.REFUSED), work)
 
     @operation(quick=True)
-    def record_failure(self, call: str, error: str, place: str) -> None:
+    def record_failure(self, call: str, error: str, place: Place) -> None:
         """Record that a call of the program has failed. The report lists it, and the verdict stays.
 
         Args:
@@ -67,14 +68,14 @@ class ProgramRequests(Part):
             error: the class of an exception, or a return code; never a message, which may have a label.
         """
         context = self._context
-        context.observations_for_findings.add(Observation(FAILED, short_detail(f"{call}: {error}"), short_place(place)))
+        context.observations_for_findings.add(Observation(FAILED, short_detail(f"{call}: {error}"), place))
         with context.session.program as program:
             cause = program.causes.pop(CALLER.thread, None)
         if cause is not None:
             context.record_finding(cause, "", place)
 
     @operation(quick=True)
-    def record_clue(self, kind: ClueKind, message: str, place: str) -> None:
+    def record_clue(self, kind: ClueKind, message: str, place: Place) -> None:
         """Record a fact that may explain a failure. Only the kind ``message`` has one; it is stored without labels."""
         context = self._context
         if context.session.user is None and not context.rules.door.is_owner:
@@ -82,12 +83,12 @@ class ProgramRequests(Part):
                 # No login will follow. This one count has no text of the client, and is in no run that it has named.
                 context.hsm.observations.add(Observation(CLUE, kind))
         elif kind is not ClueKind.MESSAGE:
-            context.observations.add(Observation(CLUE, kind, short_place(place)))
+            context.observations.add(Observation(CLUE, kind, place))
         elif text := stored_message(message):
-            context.observations.add(Observation(CLUE, f"{kind} {text}", short_place(place)))
+            context.observations.add(Observation(CLUE, f"{kind} {text}", place))
 
     @operation(quick=True)
-    def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
+    def note_request(self, request: Request, subject: int, path: int, place: Place) -> None:
         """Note a request of the program, also one that its client answered from a cache. Most need a login to count.
 
         Args:
@@ -99,9 +100,8 @@ class ProgramRequests(Part):
         if context.session.user is None and request is not Request.ALGORITHM:
             return
 
-        place = short_place(place)
-        if request in (Request.FOUND_KEY, Request.FOUND_NO_KEY):
-            self._observe_lookup(request, subject, place)
+        if request is Request.FOUND_NO_KEY:
+            context.observations.add(Observation(CLUE, ClueKind.NO_KEY, place))
             request = Request.SEARCH
         if request is Request.SEARCH and context.rules.program is not None:
             context.count("find")
@@ -125,18 +125,12 @@ class ProgramRequests(Part):
                     program.fallbacks.messages.keep(CALLER.thread, subject)
                 case Request.ABANDONED_KEY:
                     program.session_keys.ended(subject, by_program=False)
-                case Request.PERSISTENT_KEY:
-                    program.labels_in_use.locate(subject, place)
+                case Request.NEW_KEY:
+                    program.new_keys.locate(place)
                 case Request.SESSION_KEY if context.session.get(subject) is not None:
+                    program.new_keys.locate(place)
                     program.missing_keys.locate(subject, place)
                     if path:
                         program.session_keys.made(subject, path, place)
                 case _ if path and request in _HABITS:
                     program.repeats.requested(_HABITS[request], subject, path, place, program.operations)
-
-    def _observe_lookup(self, request: Request, handle: int, place: str) -> None:
-        if request is Request.FOUND_NO_KEY:
-            self._context.observations.add(Observation(CLUE, ClueKind.NO_KEY, place))
-            return
-        with self._context.session.program as program:
-            program.lookups.found(handle, place)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
@@ -56,4 +57,4 @@ class SessionRules:
     local: bool = False
     hasher: PasswordHasher | None = None
     run: str = ""
-    place: str = ""
+    place: Place = NOWHERE

@@ -111,8 +111,6 @@ class Wrapping(Part):
                     self._context, Service.KEY_MANAGEMENT, approvals, lambda _: wrap(by.key, parameter, obj.material)
                 )
             self._context.count("wrap", by)
-            with self._context.session.program as program:
-                program.lookups.used(obj.handle)
             if number == MechanismType.CLOUDHSM_AES_GCM:
                 self._context.count_iv()
             return wrapped

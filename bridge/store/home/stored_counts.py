@@ -5,7 +5,8 @@ own file, which a later one reuses, a second one for its operations with keys, a
 for each named run, whose names end with a dot and the run's digest.
 
 A file is a row of slots: a count of 8 bytes, then name, detail, place and any outcome in UTF-8, separated by tabs and
-padded with zeros. The last slot has no count, and ends with the number of times that the file was cleared.
+padded with zeros. The place is its fields in JSON, or for an operation its key. The last slot has no count,
+and ends with the number of times that the file was cleared.
 
 A text that is too long for its slot ends there with a checksum. After the slots, each of them has room for that whole
 text.
@@ -15,6 +16,7 @@ from __future__ import annotations
 
 import errno
 import itertools
+import json
 import mmap
 import os
 import sys
@@ -28,7 +30,9 @@ from pathlib import Path
 from typing import BinaryIO, NamedTuple, override
 
 from bridge.engine.findings.clues import CLUE
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import LOST, Observation, ObservationCounts, Outcome, new_counter
+from bridge.engine.findings.places import NOWHERE, Place, place_as_text, place_from_fields
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.errors import translate_errors
@@ -172,8 +176,8 @@ class StoredCounts(ObservationCounts, Locking):
                 memory = self._open()
 
             key = _slot_key(observation)
-            if key not in self._counters and self._content is _CLUES and not self._has_room_for_clue(observation):
-                return new_counter()
+            if key not in self._counters and self._content is _CLUES and len(self._free) <= self._reserve:
+                return new_counter()  # no verdict depends on a clue
             if key not in self._counters:
                 observation = self._what_fits(observation)
                 key = _slot_key(observation)
@@ -193,10 +197,6 @@ class StoredCounts(ObservationCounts, Locking):
             with suppress(OSError), open(open_shared(self._path), "r+b") as file:
                 write_at(file.fileno(), whole.ljust(_WHOLE_BYTES, b"\0"), _whole_text_at(at))
 
-    def _has_room_for_clue(self, clue: Observation) -> bool:
-        """A clue without room is dropped: no verdict depends on it. The reserve is for what takes a clue back."""
-        return len(self._free) > self._reserve or (len(self._free) > 1 and clue._replace(outcome="") in self._subjects)
-
     def _what_fits(self, observation: Observation) -> Observation:
         """Return as much of an observation as has room. The outcomes of one subject stay together."""
         if len(self._free) <= 1:
@@ -204,7 +204,7 @@ class StoredCounts(ObservationCounts, Locking):
 
         subject = observation._replace(outcome="")
         if subject not in self._subjects and len(self._free) <= self._reserve:
-            subject = subject._replace(place="")
+            subject = subject._replace(place=NOWHERE, key="")
         if subject not in self._subjects and len(self._free) <= self._reserve // 2:
             subject = subject._replace(detail="")
         self._subjects.add(subject)
@@ -220,7 +220,7 @@ class StoredCounts(ObservationCounts, Locking):
         for at in reversed(used):
             key = memory[at + _COUNT : at + _SLOT]
             self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
-        self._subjects = {each._replace(outcome="") for _, each, _ in _slots(memory)}
+        self._subjects = {each._replace(outcome="") for each in _read([self._path] if self._path and used else [])}
         slots = set(range(0, _SIZE - _SLOT, _SLOT))
         self._free = sorted(slots.difference(used), reverse=True)
 
@@ -256,8 +256,12 @@ def _used_slots(content: bytes | mmap.mmap) -> list[int]:
 
 
 def _whole_text(observation: Observation) -> bytes:
-    parts = (observation.name, observation.detail, observation.place)
-    return "\t".join(" ".join(part.split()) for part in parts).encode(errors="replace")[:_WHOLE_BYTES]
+    """Return the text, with as much of the detail as leaves room for the place."""
+    where = place_as_text(observation.place) if observation.place else observation.key
+    parts = (observation.name, observation.detail, where)
+    name, detail, place = (" ".join(part.split()).encode(errors="replace") for part in parts)
+    room = _WHOLE_BYTES - len(b"\t\t" + name + place)
+    return b"\t".join((name, detail[: max(room, _MAX_DETAIL)], place))[:_WHOLE_BYTES]
 
 
 def _short_text(observation: Observation) -> bytes:
@@ -450,5 +454,18 @@ def _slots(content: bytes | mmap.mmap, file: BinaryIO | None = None) -> Iterator
             yield at, observation, count
 
 
+@lru_cache(maxsize=_SIZE // _SLOT)
 def _parse(text: bytes) -> Observation:
-    return Observation(*text.decode(errors="ignore").split("\t")[:4])
+    name, detail, where, outcome, *_ = *text.decode(errors="ignore").split("\t"), "", "", ""
+    if where.startswith("#"):
+        return Observation(name, detail, outcome=outcome, key=where)
+    return Observation(name, detail, _parse_place(where), outcome)
+
+
+def _parse_place(text: str) -> Place:
+    if not text.startswith("{"):
+        return place_in(text)
+    try:
+        return place_from_fields(json.loads(text))
+    except ValueError, TypeError:  # the disk had no room for the whole text
+        return NOWHERE

@@ -64,7 +64,7 @@ def new_findings(check: Check, declaration: Callable[[str, Sequence[str]], str] 
     if failure is None:
         return ""
 
-    lines = [for_pytest(failure.text), "", *advice_on_switches(failure.text), *failure.advice(declaration)]
+    lines = [for_pytest(failure.text), "", *advice_on_switches(failure.findings), *failure.advice(declaration)]
     return "\n".join(lines)
 
 

@@ -171,6 +171,7 @@ def _explain_failure(item: pytest.Item, report: pytest.TestReport, call: pytest.
     if call.excinfo is not None:
         error = call.excinfo.value
         advice = [*remedies.advice_after(error), *neighbours.advice_on_plugins(error), *remedies.advice_on_patches()]
+        advice += remedies.advice_on_switches(item.stash[_CHECK].other_refusals())
         lines += [line for line in advice if line not in lines]
     lines += advice_on_marker(item)
     if PROPERTIES in item.stash:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 import traceback
+from collections.abc import Iterable
 
-from bridge.locate.rules import rule_list
+from bridge.production.judge import Finding
 from bridge.properties.settings import Properties
+from bridge.testing.checks import switches_by_tool
 from bridge.testing.client_files import library_note
 from bridge.testing.patches import not_lifted
 from bridge.testing.run_report import IN_TESTS
@@ -49,19 +51,11 @@ def messages_of(error: BaseException) -> str:
     return "".join(traceback.format_exception(error, limit=0))
 
 
-def advice_on_switches(text: str) -> list[str]:
-    """Say how tests get the switches of AWS's client that a message names."""
-    components = ["pkcs11", "jce"] if "pkcs11" in text else ["jce", "pkcs11"]
-    lines: dict[str, str] = {}
-    for component in components:
-        for option in rule_list(f"switches.{component}"):
-            switch = f"--{option.replace('_', '-')}"
-            if switch.startswith(("--enable", "--disable")) and f"{switch}`" in text:
-                lines.setdefault(switch, f"configure-{component} = {switch}")
-
+def advice_on_switches(findings: Iterable[Finding]) -> list[str]:
+    """Say how tests get the switches of AWS's client that the remedies of findings ask for."""
     return [
-        f"If production has this switch, add `{line}` to the file of `--cloudhsm-properties`."
-        for line in lines.values()
+        f"If production has this switch, add `{tool} = {switches}` to the file of `--cloudhsm-properties`."
+        for tool, switches in switches_by_tool(findings).items()
     ]
 
 
@@ -97,4 +91,4 @@ def advice_after(error: BaseException) -> list[str]:
         ]
     if _NO_JVM.search(text) or _NO_PROVIDER.search(text):
         return ["For a JVM in which the provider is registered, give the test the fixture cloudhsm_provider."]
-    return advice_on_switches(text)
+    return []

@@ -4,6 +4,7 @@ from contextlib import closing
 from pathlib import Path
 
 from bridge.aws.cloudhsm import Homes
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.collection import collect
@@ -13,7 +14,7 @@ from bridge.store.home.stored_counts import StoredCounts
 from support.aws.customer import Customer
 from support.cli.command import answer, run
 
-KEY_FILE = Observation("key-files", "masked-object", "deploy.sh")
+KEY_FILE = Observation("key-files", "masked-object", place_in("deploy.sh"))
 
 
 def record(home: Path, use: Observation) -> None:

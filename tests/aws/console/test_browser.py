@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect, sync_playwright
 
 from aws.console.chromium import launch_chromium
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.store.disk.layout import SERVICE
@@ -157,7 +158,7 @@ def test_long_report_and_key_fit_every_width(container, browser):
         for name in FINDINGS:
             uses.counter(Observation(name, "d" * 64))[0] += 1
         for number in range(5):
-            uses.counter(Observation("key-without-label", "", f"{'Signer' * 25}.java:{number}"))[0] += 1
+            uses.counter(Observation("key-without-label", "", place_in(f"{'Signer' * 25}.java:{number}")))[0] += 1
     labels = ("--public-label", "payments" * 15, "--private-label", "private")
     container.run_here("key", "generate-asymmetric-pair", "ec", "--curve", "secp521r1", *labels)
 
@@ -194,7 +195,9 @@ def test_report_of_ten_findings_is_scanned_opened_and_cleared(container, browser
     with closing(StoredCounts(container.home / SERVICE)) as uses:
         uses.counter(Observation("sign", "RSA 2048"))[0] += 1
         for name in TEN_FINDINGS:
-            uses.counter(Observation(name, "", "com.example.shop.OrderSigner.sign(OrderSigner.java:42)"))[0] += 1
+            uses.counter(Observation(name, "", place_in("com.example.shop.OrderSigner.sign(OrderSigner.java:42)")))[
+                0
+            ] += 1
 
     page = browser.new_page(viewport={"width": 1280, "height": 800})
     page.set_default_timeout(PATIENCE * 1000)

@@ -9,6 +9,7 @@ import pytest
 
 from aws.console.visitor import Visitor, denied, logged_in, text
 from bridge.engine import Attribute, Role
+from bridge.engine.findings.earlier_places import place_in
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
@@ -28,7 +29,7 @@ MARKUP = "<img src=x>`a`\u202e"
 
 def record(folder: Path, name: str, detail: str = "", place: str = "", times: int = 1) -> None:
     with closing(StoredCounts(folder)) as uses:
-        uses.counter(Observation(name, detail, place))[0] += times
+        uses.counter(Observation(name, detail, place_in(place)))[0] += times
 
 
 def policy(*statements: tuple[str, str, str]) -> dict[str, object]:

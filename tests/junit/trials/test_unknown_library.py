@@ -65,7 +65,6 @@ def clues_in(trace, section="In this test:"):
         ("dropsARefusalOnAnotherThread", "has no certificate", rf".*Vault.*, with a key from .*withoutFile{OWN}"),
         ("loadsOnAnotherThread", "looked up, and not found", r"org\.acme\.vault\.Vault\.lambda.*, in a library"),
         ("offersNoChain", "key-without-chain", rf".*X509KeyManagerImpl.*, called from offersNoChain{OWN}"),
-        ("neverUsesTheKey", "looked up, and never used", rf"ClueCases\.key{OWN}"),
         ("findsNoKey", "looked up, and not found", rf"ClueCases\.key{OWN}"),
         ("makesTests", "null-encoding", rf"{CODEC} via .*, called from lambda.*{OWN}"),
     ],
@@ -77,6 +76,12 @@ def test_a_failure_has_the_fact_with_the_teams_line(run, test, fact, place):
     assert fact in clues
     assert re.search(rf"(?m)^  Place: {place}$", clues), clues
     assert "payroll" not in clues
+
+
+def test_a_key_that_was_only_looked_up_is_no_clue(run):
+    (trace,) = run.traces["ClueCases.neverUsesTheKey"]
+
+    assert "In this test" not in trace
 
 
 def test_an_early_choice_of_the_provider_is_a_finding_with_the_teams_line(run):
@@ -237,7 +242,6 @@ def test_the_report_of_another_program_has_the_same_facts(team, tmp_path):
     assert text.startswith("hsmbridge: The program has done no work with a key.")
     assert re.search(rf"KeyStore.getEntry: KeyStoreException, at .*{OWN} The key … has no certificate", text)
     assert re.search(rf"null-encoding .* at .*Vault.tryToPublish.*, called from main{OWN}", text)
-    assert "A key was looked up, and never used." in text
     assert not any(b"payroll" in file.read_bytes() for file in (home / "uses").iterdir())
 
 

@@ -17,7 +17,7 @@ STORE = ("-keystore", "keys.jks", "-storetype", "JKS", "-storepass", "test-passw
 
 # The answer in each situation of Situations.java.
 ANSWERS = {
-    "CallSite.current": {"named": "Situations.lambda$withServices(Situations.java)"},
+    "CallSite.current": {"named": "{own=[Situations, lambda$withServices, Situations.java]}"},
     "CallSite.isCalledByLibrary": {"library": True, "method reference": False, "program": False},
     "CallSite.isCalledByProgram": {"key read by program": True, "key read by named": False},
     "Calls.ofApi": {"look-up by provider": "Cipher.getInstance", "program": "none"},

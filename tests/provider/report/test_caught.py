@@ -72,7 +72,7 @@ class Run(NamedTuple):
     observations: Counter[Observation]
 
     def at(self, step: str) -> dict[Observation, int]:
-        return {each: count for each, count in self.observations.items() if each.place.startswith(f"Logged.{step}(")}
+        return {each: n for each, n in self.observations.items() if (each.place.own or ())[:2] == ("Logged", step)}
 
 
 @pytest.fixture(scope="module", params=jdks(), ids=lambda jdk: f"jdk{release(jdk)}")

@@ -22,6 +22,7 @@ from bridge.cluster.clone_lookup import home_at
 from bridge.cluster.hsm_lifecycle import existing_hsms, find, membership_of
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.errors import NO_FINDING
+from bridge.engine.findings.places import Place
 from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session import SessionState
@@ -149,7 +150,9 @@ def _connect_to(hsm: Hsm, number: int, cluster: Cluster, logins: SharedLogin, ha
         return None
 
     # Client SDK 3 accepts a key that only one HSM has, and its guide has no limit on a user's tokens.
-    rules = SessionRules(min_hsms=1, exempt_from="second-token", run=named_run(), place="cloudhsm_mgmt_util")
+    rules = SessionRules(
+        min_hsms=1, exempt_from="second-token", run=named_run(), place=Place(program="cloudhsm_mgmt_util")
+    )
     state = _State(logins)
     session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
     replicating_session = hsm.open_session(rules, state)

@@ -12,6 +12,7 @@ from bridge.cli.client_sdk3.syntax import Arguments, Terminal
 from bridge.cluster import Cluster
 from bridge.contract.failed_calls import record_failed_call
 from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine.findings.places import Place
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
 from bridge.engine.state.membership import HANDLES_PER_HSM
@@ -55,7 +56,7 @@ class KeyTool:
             as_aws=strictness_from_env(),
             exempt_from="key-on-one-hsm",
             run=named_run(),
-            place="key_mgmt_util",
+            place=Place(program="key_mgmt_util"),
         )
         self.session = cluster.open_session(rules)
         self.command = ""

@@ -51,6 +51,7 @@ RULES = (
         remedy="Run three HSMs, so that one may fail, or pass `--disable-key-availability-check` to your client's "
         "tool: `configure-jce`, `configure-pkcs11` or `configure-cli`",
         source=guide("working-client-sync"),
+        switch="--disable-key-availability-check",
     ),
     FindingRule(
         name="key-lost-its-copy",
@@ -64,6 +65,7 @@ RULES = (
             Way.COMMAND: _WITHOUT_CHECK.format("configure-cli"),
         },
         source=guide("troubleshoot-key-availability-check"),
+        switch="--disable-key-availability-check",
     ),
     FindingRule(
         name="new-key-at-once",
@@ -100,6 +102,7 @@ RULES = (
         by_way={Way.PKCS11: _WITH_PLAIN_ECDH.format("configure-pkcs11")},
         source="https://github.com/besu-eth/besu-hsm-plugin/blob/HEAD/docs/aws-CloudHSM/1GettingStarted.md",
         fact="java/EcdhWithoutKdf.java",
+        switch="--enable-ecdh-without-kdf",
     ),
     FindingRule(
         name="id-in-use",
@@ -156,6 +159,7 @@ RULES = (
         },
         source=guide("ki-all"),
         fact="pkcs11/ecdsa_with_sha1.c",
+        switch="--enable-ecdsa-with-weak-hash-function",
     ),
     FindingRule(
         name="odd-passwords",

@@ -141,6 +141,7 @@ RULES = (
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/84",
         fact="java/EcdhWithoutKdf.java",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
+        switch="--enable-ecdh-without-kdf",
     ),
     FindingRule(
         name="ecdh-bouncycastle-spec",
@@ -250,6 +251,7 @@ RULES = (
         at_aws="`getEncoded()` is null, unless clear key extraction is enabled",
         remedy="Run `configure-jce --enable-clear-key-extraction-in-software`",
         source=guide("java-lib-configs-getencoded"),
+        switch="--enable-clear-key-extraction-in-software",
     ),
     FindingRule(
         name="null-encoding",
@@ -277,6 +279,8 @@ RULES = (
                 "--enable-clear-key-extraction-in-software`. Any other key stays in the HSM"
             )
         },
+        switch="--enable-clear-key-extraction-in-software",
+        switch_only_for=Way.JDK_TOOL,
     ),
     FindingRule(
         name="rsa-without-exponent",

@@ -250,6 +250,7 @@ RULES = (
         at_aws="off by default",
         remedy="Run `configure-pkcs11 --enable-certificate-storage`",
         source=guide("pkcs11-certificate-storage"),
+        switch="--enable-certificate-storage",
     ),
     FindingRule(
         name="certificate-storage-off",
@@ -261,6 +262,7 @@ RULES = (
         remedy="Turn it on in production, and here with `hsmbridge configure --pkcs11 --enable-certificate-storage`. "
         "Tests add `configure-pkcs11 = --enable-certificate-storage` to `hsmbridge.properties`",
         source=guide("pkcs11-certificate-storage"),
+        switch="--enable-certificate-storage",
     ),
     FindingRule(
         name="key-without-certificate",

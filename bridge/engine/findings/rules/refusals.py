@@ -117,6 +117,8 @@ RULES = (
         },
         sources={CLEAR_EXTRACTION_OFF: guide("java-lib-configs-getencoded")},
         pages=PAGES_OF_ATTRIBUTES,
+        switch="--enable-clear-key-extraction-in-software",
+        switch_only_for=CLEAR_EXTRACTION_OFF,
     ),
     _refusal(
         name="refused-attribute",

@@ -47,6 +47,8 @@ class FindingRule(NamedTuple):
         pages: for some ways in, a page that replaces both.
         loses_data: no message then offers to accept it.
         manual: a section of our own manual that has more on the general remedy.
+        switch: that of ``configure-jce`` or ``configure-pkcs11`` which the remedy asks for.
+        switch_only_for: the detail or the way in whose remedy alone asks for it.
     """
 
     name: str
@@ -67,6 +69,8 @@ class FindingRule(NamedTuple):
     brief: str = ""
     loses_data: bool = False
     manual: str = ""
+    switch: str = ""
+    switch_only_for: str = ""
 
     def source_for(self, details: Collection[str], ways: Collection[Way] = (Way.CODE,)) -> str:
         """Return the page that fits all these details and ways in, or else the general one."""

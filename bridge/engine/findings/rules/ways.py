@@ -1,22 +1,12 @@
 """The ways in which programs reach an HSM. The place of a finding tells which one it was."""
 
-import re
 from enum import StrEnum
 
+from bridge.engine.findings.places import Place
+
 JDK_TOOLS = frozenset({"keytool", "jarsigner"})
-"""The places of findings in the JDK's own tools."""
 
-# Words of the places that Java's Place writes, if a library has made the call.
-_CALLED_FROM = ", called from "
-WITH_KEY_FROM = ", with a key from "
-IN_A_LIBRARY = ", in a library"
-
-_BEFORE_TEST = " from "
-_ANY_FUNCTION = "a PKCS#11 call"
-_PKCS11_CALL = re.compile(rf"(?:C_\w+(?: or C_\w+)?|{_ANY_FUNCTION})(?: in (?P<program>.*?)(?:\.exe)?)?")
 _LAUNCHERS = ("java", "javaw")
-_JAVA_PROGRAM = "a Java program"
-_JVMS = {*JDK_TOOLS, *_LAUNCHERS, _JAVA_PROGRAM}
 
 
 class Way(StrEnum):
@@ -38,27 +28,19 @@ _WAY_OF_PROGRAM = {
 }
 
 
-def program_words(process: str) -> str:
-    """Return what to call a process. The name ``java`` would read like a place in the team's code."""
-    return _JAVA_PROGRAM if process.removesuffix(".exe") in _LAUNCHERS else process
+KNOWN_PROGRAMS = frozenset({*_WAY_OF_PROGRAM, *_LAUNCHERS})
 
 
-def pkcs11_place(program: str, function: str = _ANY_FUNCTION) -> str:
-    """Return the place of a call of PKCS#11, whose module knows at most the name of its process."""
-    return f"{function} in {program_words(program)}" if program else function
+def is_launcher(process: str) -> bool:
+    """Return whether a process is a JVM that does not tell which program it runs."""
+    return process.removesuffix(".exe") in _LAUNCHERS
 
 
-def way_of(place: str) -> Way:
+def way_of(place: Place) -> Way:
     """Return the way in that a place names."""
-    own = place.partition(_BEFORE_TEST)[0]
-    if call := _PKCS11_CALL.fullmatch(own):
-        return Way.SUNPKCS11 if call["program"] in _JVMS else Way.PKCS11
-    if way := _WAY_OF_PROGRAM.get(own.partition(" ")[0]):
-        return way
-    is_in_library = any(words in place for words in (_CALLED_FROM, WITH_KEY_FROM, IN_A_LIBRARY))
-    return Way.LIBRARY if is_in_library else Way.CODE
-
-
-def is_whole_program(place: str) -> bool:
-    """Return whether a place names only a program or a command, and neither a call nor the test that has run it."""
-    return _BEFORE_TEST not in place and (place.startswith(_ANY_FUNCTION) or place.partition(" ")[0] in _WAY_OF_PROGRAM)
+    if place.function:
+        is_jvm = is_launcher(place.program) or place.program.removesuffix(".exe") in JDK_TOOLS
+        return Way.SUNPKCS11 if is_jvm else Way.PKCS11
+    if place.library or place.key_origin:
+        return Way.LIBRARY
+    return _WAY_OF_PROGRAM.get(place.program, Way.CODE)

@@ -25,7 +25,7 @@ public final class Witness extends Provider {
 
   private static final Map<String, Supplier<Object>> QUESTIONS =
       Map.ofEntries(
-          entry("CallSite.current", () -> CallSite.current().place().replaceAll(":\\d+", "")),
+          entry("CallSite.current", () -> CallSite.current().place().fields().toString().replaceAll(", \\d+", "")),
           entry("CallSite.isCalledByLibrary", CallSite::isCalledByLibrary),
           entry("CallSite.isCalledByProgram", CallSite::isCalledByProgram),
           entry("Calls.ofApi", () -> Calls.ofApi().orElse("none")),

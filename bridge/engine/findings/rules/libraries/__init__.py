@@ -3,14 +3,15 @@
 import re
 from collections.abc import Collection, Sequence
 
+from bridge.engine.findings.places import Place
 from bridge.engine.findings.rules.libraries import data, documents, tls, tokens, unknown
 from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy
 from bridge.engine.findings.rules.rule import FindingRule
-from bridge.engine.findings.rules.ways import IN_A_LIBRARY, WITH_KEY_FROM, Way, way_of
+from bridge.engine.findings.rules.ways import Way, way_of
 from bridge.manual import link
 
 # Two parts of a package tell its makers, but Apache has many projects.
-_ENTRY = re.compile(r" via (?P<type>(?P<makers>(?:org\.apache|\w+)\.\w+)[\w.]*?)(?:\$[\w$]*)?\.[\w<>$]+(?:,|$)")
+_MAKERS = re.compile(r"((?:org\.apache|\w+)\.\w+)[\w.]*")
 
 LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
     (table.PAGE, row) for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
@@ -18,38 +19,34 @@ LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
 """Each row with its page. The first that fits applies, so a library stands before those that it calls."""
 
 
-def has_line_of_team(place: str) -> bool:
-    """Return whether a place names the team's own code. One of PKCS#11 does not, nor may one on a library's thread."""
-    return "(" in place and not place.endswith(IN_A_LIBRARY)
-
-
-def remedy_at(rule: FindingRule, places: Sequence[str], details: Collection[str]) -> str:
+def remedy_at(rule: FindingRule, places: Sequence[Place], details: Collection[str]) -> str:
     """Return the remedies that work at the places of a finding with these details, each once."""
     remedies = (_library_remedy(rule, place, details) or _own_remedy(rule, place, details) for place in places)
     return ". ".join(dict.fromkeys(remedies)) or rule.remedy_for(details)
 
 
-def _own_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
+def _own_remedy(rule: FindingRule, place: Place, details: Collection[str]) -> str:
     remedy = rule.remedy_for(details, way_of(place))
     return f"{remedy} (see {link(rule.manual)})" if rule.manual and remedy == rule.remedy else remedy
 
 
-def _library_remedy(rule: FindingRule, place: str, details: Collection[str]) -> str:
+def _library_remedy(rule: FindingRule, place: Place, details: Collection[str]) -> str:
     way = way_of(place)
     if way not in (Way.CODE, Way.LIBRARY):
         return ""
 
-    call, _, _ = place.partition(WITH_KEY_FROM)
+    methods = " ".join(f"{frame.type}.{frame.method}" for frame in (place.library or place.own, place.entry) if frame)
     for page, row in LIBRARIES:
-        fits = any(each in call for each in row.classes) if row.classes else way is Way.LIBRARY
+        fits = any(each in methods for each in row.classes) if row.classes else way is Way.LIBRARY
         if fits and rule.name in row.findings and (not row.detail or row.detail in details):
-            return f"{_way_to(row, call)}{row.remedy} (see {link(f'{page}#{row.section}')})"
+            return f"{_way_to(row, place)}{row.remedy} (see {link(f'{page}#{row.section}')})"
     return ""
 
 
-def _way_to(row: LibraryRemedy, call: str) -> str:
+def _way_to(row: LibraryRemedy, place: Place) -> str:
     """Return a sentence if the team reaches the row's library only through another."""
-    entry = _ENTRY.search(call)
-    if entry is None or not row.classes or any(entry["makers"] in each for each in row.classes):
+    entry = place.entry.outer_class if place.entry else ""
+    makers = _MAKERS.fullmatch(entry)
+    if makers is None or not row.classes or any(makers[1] in each for each in row.classes):
         return ""
-    return f"You reach this library through `{entry['type']}`. "
+    return f"You reach this library through `{entry}`. "

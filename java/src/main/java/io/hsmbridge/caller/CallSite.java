@@ -19,7 +19,7 @@ public final class CallSite {
   private final List<StackFrame> frames;
 
   /** Null until it is needed. */
-  private Place place;
+  private CallChain chain;
 
   private CallSite(List<StackFrame> frames) {
     this.frames = frames;
@@ -57,25 +57,25 @@ public final class CallSite {
   }
 
   /** Returns the {@link Place} of the call, with the key that this thread has last worked with. */
-  public String place() {
-    return where().text(KeyOrigin.ofThread());
+  public Place place() {
+    return chain().place(KeyOrigin.ofThread());
   }
 
   /** Returns the place without a key, so that it is the same for all calls from there. */
-  public String placeWithoutKey() {
-    return where().text(KeyOrigin.UNKNOWN);
+  public Place placeWithoutKey() {
+    return chain().place(KeyOrigin.UNKNOWN);
   }
 
   /** Returns whether a library is calling, and not the team's own code. */
   public static boolean isCalledByLibrary() {
-    return new Place(WITH_HIDDEN.walk(Stream::toList)).isInLibrary(KeyOrigin.ofThread());
+    return new CallChain(WITH_HIDDEN.walk(Stream::toList)).isInLibrary(KeyOrigin.ofThread());
   }
 
-  Place where() {
-    if (place == null) {
-      place = new Place(frames);
+  CallChain chain() {
+    if (chain == null) {
+      chain = new CallChain(frames);
     }
-    return place;
+    return chain;
   }
 
   /**

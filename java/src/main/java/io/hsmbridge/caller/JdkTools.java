@@ -1,5 +1,7 @@
 package io.hsmbridge.caller;
 
+import java.util.Map;
+
 /**
  * What keytool and jarsigner are doing. Their messages do not tell: they may be in any language.
  */
@@ -9,6 +11,10 @@ public final class JdkTools {
   public static final String NAME =
       System.getProperty("sun.java.command", "")
           .replaceFirst("(?s)^(\\S*sun\\.security\\.tools\\.(\\w+)\\.Main)?.*", "$2");
+
+  /** The place of all that the tool does; empty without one. */
+  public static final Place PLACE =
+      NAME.isEmpty() ? Place.NOWHERE : new Place(Map.of("program", NAME));
 
   private static final String KEYTOOL = "sun.security.tools.keytool.Main";
   private static final String JARSIGNER = "sun.security.tools.jarsigner.Main";

@@ -8,24 +8,25 @@ import java.util.Map;
  */
 public final class KeyOrigin {
 
-  public static final KeyOrigin UNKNOWN = new KeyOrigin(Map.entry("", ""));
+  public static final KeyOrigin UNKNOWN = new KeyOrigin(Map.entry("", Map.of()));
 
   /** Its values are of the JDK's classes, so that a server's threads keep no class loader. */
-  private static final ThreadLocal<Map.Entry<String, String>> OF_THREAD = new ThreadLocal<>();
+  private static final ThreadLocal<Map.Entry<String, Map<String, Object>>> OF_THREAD =
+      new ThreadLocal<>();
 
-  private final Map.Entry<String, String> domainAndPlace;
+  private final Map.Entry<String, Map<String, Object>> domainAndPlace;
 
-  private KeyOrigin(Map.Entry<String, String> domainAndPlace) {
+  private KeyOrigin(Map.Entry<String, Map<String, Object>> domainAndPlace) {
     this.domainAndPlace = domainAndPlace;
   }
 
   /** Returns a site of the team as an origin. For any other, the thread's latest origin goes on. */
   public static KeyOrigin at(CallSite site) {
     KeyOrigin latest = ofThread();
-    Place place = site.where();
-    return place.isAway(latest)
+    CallChain chain = site.chain();
+    return chain.isAway(latest)
         ? latest
-        : new KeyOrigin(Map.entry(place.domain(), place.text(latest)));
+        : new KeyOrigin(Map.entry(chain.domain(), chain.place(latest).fields()));
   }
 
   /** Notes where the program has got a key, and returns the key. Any other object is ignored. */
@@ -48,7 +49,7 @@ public final class KeyOrigin {
   }
 
   static KeyOrigin ofThread() {
-    Map.Entry<String, String> latest = OF_THREAD.get();
+    Map.Entry<String, Map<String, Object>> latest = OF_THREAD.get();
     return latest == null ? UNKNOWN : new KeyOrigin(latest);
   }
 
@@ -58,7 +59,7 @@ public final class KeyOrigin {
   }
 
   /** Returns the place; empty if it is not known. */
-  String place() {
-    return domainAndPlace.getValue();
+  Place place() {
+    return new Place(domainAndPlace.getValue());
   }
 }

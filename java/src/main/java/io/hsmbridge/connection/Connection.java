@@ -281,7 +281,7 @@ public final class Connection {
         provider,
         deferred != null && deferred.isAsService(),
         (name, detail) ->
-            observer.found(name, detail, JdkTools.NAME, Work.NONE, ExceptionMapping::unchecked));
+            observer.found(name, detail, JdkTools.PLACE, Work.NONE, ExceptionMapping::unchecked));
   }
 
   public boolean hasLimits() {

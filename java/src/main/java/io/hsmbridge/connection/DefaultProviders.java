@@ -1,6 +1,7 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.CallSite;
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.finding.Work;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,7 +16,7 @@ public final class DefaultProviders {
   static final long NEVER = -1;
 
   /** A test's only new provider, and the place of its constructor's call. */
-  private record Creation(long test, String place) {}
+  private record Creation(long test, Place place) {}
 
   /** The number of the test in which the program last created one. */
   private static final AtomicLong CREATED = new AtomicLong(NEVER);
@@ -71,7 +72,7 @@ public final class DefaultProviders {
     }
   }
 
-  private static void record(Connection connection, String place) {
+  private static void record(Connection connection, Place place) {
     connection
         .observer()
         .found("second-provider", "", place, Work.NONE, ExceptionMapping::unchecked);

@@ -4,6 +4,7 @@ import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.Calls;
 import io.hsmbridge.caller.KeyOrigin;
 import io.hsmbridge.caller.KeyRead;
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.caller.Team;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
@@ -14,7 +15,6 @@ import io.hsmbridge.finding.Outbox;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.security.Key;
-import java.security.PublicKey;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -57,14 +57,14 @@ public final class Observer {
   private final Map<Long, Runnable> atNextUse = new ConcurrentHashMap<>();
 
   /** The places of {@code setKeyEntry}, by the handles of the keys that wait for {@code store}. */
-  private final Map<Long, String> unstored = new ConcurrentHashMap<>();
+  private final Map<Long, Place> unstored = new ConcurrentHashMap<>();
 
   Observer(Connection connection) {
     this.connection = connection;
   }
 
   /** Returns the place in the program that is calling. */
-  public static String place() {
+  public static Place place() {
     return CallSite.current().place();
   }
 
@@ -76,7 +76,7 @@ public final class Observer {
    * @param exception converts the strict mode's refusal into AWS's exception
    */
   public <E extends Exception> void found(
-      String name, String detail, String place, Work work, Function<HsmException, E> exception)
+      String name, String detail, Place place, Work work, Function<HsmException, E> exception)
       throws E {
     try {
       if (!SoftwareOnlyThreads.isMarked()) {
@@ -148,21 +148,21 @@ public final class Observer {
   /** Notes that the program uses an algorithm; those of a family can replace each other. */
   public void usedAlgorithm(long family) {
     if (!askedFamilies.isEmpty() && askedFamilies.remove(family)) {
-      tell(engine -> engine.noteRequest("algorithm", family, 0, ""));
+      tell(engine -> engine.noteRequest("algorithm", family, 0, Place.NOWHERE));
     }
   }
 
   /** Notes the message of a signature that has failed: the engine has seen only its digest. */
   public void failedSignature(long fingerprint) {
     hasFailedSignature.set(true);
-    tell(engine -> engine.noteRequest("refused-message", fingerprint, 0, ""));
+    tell(engine -> engine.noteRequest("refused-message", fingerprint, 0, Place.NOWHERE));
   }
 
   /** Notes the message of the next signature, if this thread's last one has failed. */
   public void beginsSignature(long fingerprint) {
     if (hasFailedSignature.get() != null) {
       hasFailedSignature.remove();
-      tell(engine -> engine.noteRequest("message", fingerprint, 0, ""));
+      tell(engine -> engine.noteRequest("message", fingerprint, 0, Place.NOWHERE));
     }
   }
 
@@ -205,8 +205,7 @@ public final class Observer {
     CallSite site = CallSite.current();
     KeyOrigin.give(key, site);
 
-    String lookup = key == null ? "found-no-key" : "found-key";
-    note(key instanceof PublicKey ? "search" : lookup, subjectOf(query, found), site);
+    note(key == null ? "found-no-key" : "search", subjectOf(query, found), site);
   }
 
   /** Of a pair, the private key has the higher handle. */
@@ -271,7 +270,7 @@ public final class Observer {
 
   /** Notes that a keystore has got a key that only {@code store} will make persistent. */
   public void addedEntry(long handle) {
-    String place = place();
+    Place place = place();
     if (unstored.putIfAbsent(handle, place) == null) {
       tell(engine -> engine.noteRequest("new-entry", 0, 0, place));
     }
@@ -279,7 +278,7 @@ public final class Observer {
 
   /** Notes that a key waits for {@code store} no longer: it is persistent, or destroyed. */
   public void settledEntry(long handle) {
-    String place = unstored.remove(handle);
+    Place place = unstored.remove(handle);
     if (place != null) {
       tell(engine -> engine.noteRequest("settled-entry", 0, 0, place));
     }
@@ -291,10 +290,10 @@ public final class Observer {
     note("session-key", handle, site);
   }
 
-  /** Notes where the program has made a persistent key, in case its label exists already. */
-  public void madePersistentKey(long handle, CallSite site) {
+  /** Notes where the program has made any other key, for the findings about it. */
+  public void madeKey(Place place) {
     DefaultProviders.used(connection);
-    tell(engine -> engine.noteRequest("persistent-key", handle, 0, site.place()));
+    tell(engine -> engine.noteRequest("new-key", 0, 0, place));
   }
 
   /**
@@ -310,10 +309,10 @@ public final class Observer {
       ivs.set(0);
     }
     if (ivs.getAndIncrement() >= IVS_WITH_PLACE) {
-      return () -> tell(engine -> engine.noteRequest("iv", 0, 0, ""));
+      return () -> tell(engine -> engine.noteRequest("iv", 0, 0, Place.NOWHERE));
     }
 
-    String place = CallSite.current().placeWithoutKey();
+    Place place = CallSite.current().placeWithoutKey();
     long subject = hasOtherIv ? 0 : 1;
     tell(engine -> engine.noteRequest("new-iv", subject, 0, place));
     return () -> tell(engine -> engine.noteRequest("iv", subject, 0, place));

@@ -1,6 +1,7 @@
 package io.hsmbridge.engine;
 
 import io.hsmbridge.caller.JdkTools;
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.quorum.Approval;
@@ -382,32 +383,32 @@ public abstract class Engine {
    * Records that the program uses a feature that AWS lacks; the strict mode may refuse it. Needs no
    * login.
    */
-  public void recordFinding(String name, String detail, String callSite, Work work) {
+  public void recordFinding(String name, String detail, Place place, Work work) {
     if (work.operation().isEmpty()) {
-      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite);
+      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, place.fields());
     } else {
-      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite, work.asMap());
+      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, place.fields(), work.asMap());
     }
   }
 
   /** Records that the provider itself has refused a call, as AWS's does. Needs no login. */
-  public void recordRefusal(String name, String detail, String callSite, Work work) {
-    call(Method.RECORD_REFUSAL, MessageReader::nil, name, detail, callSite, work.asMap());
+  public void recordRefusal(String name, String detail, Place place, Work work) {
+    call(Method.RECORD_REFUSAL, MessageReader::nil, name, detail, place.fields(), work.asMap());
   }
 
   /** Records that a call of the program has failed, for any reason. Needs no login. */
-  public void recordFailure(String call, String error, String callSite) {
-    tellOnce(Method.RECORD_FAILURE, call, error, callSite);
+  public void recordFailure(String call, String error, Place place) {
+    tellOnce(Method.RECORD_FAILURE, call, error, place.fields());
   }
 
   /** Records a fact that may explain a failure. Needs no login. */
-  public void recordClue(String kind, String message, String callSite) {
-    tellOnce(Method.RECORD_CLUE, kind, message, callSite);
+  public void recordClue(String kind, String message, Place place) {
+    tellOnce(Method.RECORD_CLUE, kind, message, place.fields());
   }
 
   /** Records a finding whose effect is a note. Needs no login. */
-  public void recordNote(String name, String detail, String callSite) {
-    tellOnce(Method.RECORD_FINDING, name, detail, callSite);
+  public void recordNote(String name, String detail, Place place) {
+    tellOnce(Method.RECORD_FINDING, name, detail, place.fields());
   }
 
   /** Runs an operation that has no result, without connecting or trying again. */
@@ -424,8 +425,8 @@ public abstract class Engine {
    * @param path equal for requests to which the same calls have led; with 0, the request is only
    *     counted
    */
-  public void noteRequest(String request, long subject, long path, String callSite) {
-    call(Method.NOTE_REQUEST, MessageReader::nil, request, subject, path, callSite);
+  public void noteRequest(String request, long subject, long path, Place place) {
+    call(Method.NOTE_REQUEST, MessageReader::nil, request, subject, path, place.fields());
   }
 
   private static Long orNull(long key) {

@@ -2,6 +2,7 @@ package io.hsmbridge.finding;
 
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.Calls;
+import io.hsmbridge.caller.Place;
 import java.util.Optional;
 
 /**
@@ -11,7 +12,7 @@ import java.util.Optional;
  * @param name of the finding or the call, or the kind of the clue
  * @param detail of the finding, the class of the exception, or the clue's message
  */
-public record Notice(Kind kind, String name, String detail, String place) {
+public record Notice(Kind kind, String name, String detail, Place place) {
 
   /** What a notice is about. */
   public enum Kind {

@@ -1,5 +1,6 @@
 package io.hsmbridge.hosted;
 
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
@@ -210,11 +211,11 @@ public final class InProcess {
 
     /** Takes the shared memory for the one note that follows each encryption with AES-GCM. */
     @Override
-    public void noteRequest(String request, long subject, long path, String callSite) {
-      if (request.equals("iv") && subject == 0 && callSite.isEmpty()) {
+    public void noteRequest(String request, long subject, long path, Place place) {
+      if (request.equals("iv") && subject == 0 && place.isEmpty()) {
         process(Method.NOTE_REQUEST, 0, 0, null, ByteBuffer.wrap(EMPTY), null, null);
       } else {
-        super.noteRequest(request, subject, path, callSite);
+        super.noteRequest(request, subject, path, place);
       }
     }
 

@@ -60,7 +60,7 @@ public final class KeyObjects {
     if (Boolean.FALSE.equals(attributes.get(Attributes.TOKEN))) {
       connection.observer().madeSessionKey(handle, site);
     } else {
-      connection.observer().madePersistentKey(handle, site);
+      connection.observer().madeKey(site.place());
     }
     return attributes;
   }

@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Why a test fails.
@@ -16,14 +14,16 @@ import java.util.regex.Pattern;
  * @param names theirs in docs/reference/findings.md
  * @param acceptable those of the names that lose no data, and so may be harmless
  * @param refusals those of the names whose refusal the program has met
- * @param places where the program has caused them
+ * @param frames those of the first place at which the program has caused them
+ * @param switches for {@code configure-jce} and {@code configure-pkcs11}, what the remedies ask for
  */
 public record Failure(
     String text,
     List<String> names,
     List<String> acceptable,
     List<String> refusals,
-    List<String> places) {
+    List<StackTraceElement> frames,
+    Map<String, String> switches) {
 
   /** Where a test declares something. */
   public enum Form {
@@ -70,9 +70,6 @@ public record Failure(
     }
   }
 
-  private static final Pattern LIBRARY_SWITCH =
-      Pattern.compile("`configure-pkcs11 (--(?:en|dis)able[\\w-]+)`");
-
   private static final String STRAYED =
       "This test has used the provider of another class, whose HSM is another cluster than this"
           + " test describes. A static field or a cached bean has kept that provider. Describe the"
@@ -81,7 +78,7 @@ public record Failure(
 
   /** Returns a failure that is no finding. */
   static Failure of(String text) {
-    return new Failure(text, List.of(), List.of(), List.of(), List.of());
+    return new Failure(text, List.of(), List.of(), List.of(), List.of(), Map.of());
   }
 
   /** Returns the failure in the answer to a check. */
@@ -103,7 +100,14 @@ public record Failure(
             answer.getOrDefault("names", "").lines().toList(),
             answer.getOrDefault("acceptable", "").lines().toList(),
             answer.getOrDefault("refusals", "").lines().toList(),
-            answer.getOrDefault("places", "").lines().toList()));
+            answer.getOrDefault("frames", "").lines().map(Failure::frameIn).toList(),
+            TestProperties.named("configure-", answer)));
+  }
+
+  /** The line has class, method, file and line number, with tabs between them. */
+  private static StackTraceElement frameIn(String line) {
+    String[] parts = line.split("\t");
+    return new StackTraceElement(parts[0], parts[1], parts[2], Integer.parseInt(parts[3]));
   }
 
   /**
@@ -124,14 +128,11 @@ public record Failure(
   private List<String> adviceOnSwitches(Form form) {
     String condition = "production has this switch";
     List<String> advice = new ArrayList<>();
-    Optional<String> ofJce = Switches.namedIn(text);
-    ofJce.ifPresent(name -> advice.add(form.advice(condition, form.configure.formatted(name))));
-
-    Matcher ofLibrary = LIBRARY_SWITCH.matcher(text);
-    if (ofLibrary.find()) {
-      advice.add(Form.FILE.advice(condition, "configure-pkcs11 = " + ofLibrary.group(1)));
-    } else if (ofJce.isPresent() && form == Form.FILE && PropertiesFile.has("configure-pkcs11")) {
-      advice.add("If the call came through PKCS#11, add it to the line configure-pkcs11 instead.");
+    if (switches.containsKey("jce")) {
+      advice.add(form.advice(condition, form.configure.formatted(switches.get("jce"))));
+    }
+    if (switches.containsKey("pkcs11")) {
+      advice.add(Form.FILE.advice(condition, "configure-pkcs11 = " + switches.get("pkcs11")));
     }
     return advice;
   }

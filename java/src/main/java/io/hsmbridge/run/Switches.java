@@ -3,10 +3,8 @@ package io.hsmbridge.run;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Rules;
 import io.hsmbridge.text.Spellings;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -70,11 +68,6 @@ public record Switches(Map<String, String> options) {
     return word.matches("(?i).*(able|retry).*")
         ? "The nearest is " + Spellings.nearest(word, KNOWN.keySet())
         : "Leave out addresses, files and logging: a test has its own";
-  }
-
-  /** Returns the first switch that a text names. */
-  public static Optional<String> namedIn(String text) {
-    return Arrays.stream(text.split("[\\s`]")).filter(KNOWN::containsKey).findFirst();
   }
 
   /** Returns these switches, followed by others. */

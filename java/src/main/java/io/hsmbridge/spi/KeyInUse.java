@@ -1,7 +1,8 @@
 package io.hsmbridge.spi;
 
-import io.hsmbridge.caller.JdkTools;
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.caller.KeyOrigin;
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.ExceptionMapping;
@@ -57,8 +58,11 @@ final class KeyInUse {
 
   private final long handle;
 
-  /** The engine records the import of such a key, but a JCA object may outlive a test. */
-  private final boolean isSoftwareSecret;
+  /**
+   * Where the program has passed a secret or private key in software; null for any other key. The
+   * engine records the import of such a key, but a JCA object may outlive a test.
+   */
+  private final Place placeOfImport;
 
   /** Destroys an imported key; null for one of the HSM's own. */
   private final Cleaner.Cleanable cleanup;
@@ -88,13 +92,13 @@ final class KeyInUse {
       own = hsmKey;
       handle = hsmKey.handle();
       cleanup = null;
-      isSoftwareSecret = false;
+      placeOfImport = null;
       connection.observer().uses(handle);
       return;
     }
 
     own = null;
-    isSoftwareSecret = !(key instanceof PublicKey);
+    placeOfImport = key instanceof PublicKey ? null : CallSite.current().place();
     Engine engine = connection.engine();
     try {
       long session = SoftwareKeys.importForUse(engine, key, attributes);
@@ -102,6 +106,9 @@ final class KeyInUse {
       cleanup = Janitor.whenUnreachable(this, () -> destroy(engine, session));
     } catch (HsmException e) {
       throw ExceptionMapping.invalidKey(e);
+    }
+    if (placeOfImport != null) {
+      connection.observer().madeKey(placeOfImport);
     }
   }
 
@@ -136,10 +143,10 @@ final class KeyInUse {
           new IllegalStateException(
               "The " + own + " was destroyed after the operation was initialised."));
     }
-    if (isSoftwareSecret) {
+    if (placeOfImport != null) {
       connection
           .observer()
-          .found("software-key-in-init", "", JdkTools.NAME, Work.NONE, ExceptionMapping::unchecked);
+          .found("software-key-in-init", "", placeOfImport, Work.NONE, ExceptionMapping::unchecked);
     }
     try {
       return operation.apply(handle);

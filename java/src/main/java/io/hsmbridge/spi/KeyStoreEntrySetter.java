@@ -183,7 +183,7 @@ final class KeyStoreEntrySetter {
     for (Long handle : List.copyOf(toPersist)) {
       try {
         connection.engine().setAttributes(handle, Map.of(Attributes.TOKEN, true));
-        connection.observer().madePersistentKey(handle, CallSite.current());
+        connection.observer().madeKey(CallSite.current().place());
       } catch (HsmException e) {
         if (e.code() != ReturnCodes.OBJECT_HANDLE_INVALID) {
           throw e;

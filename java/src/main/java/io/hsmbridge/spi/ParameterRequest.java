@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.connection.Observer;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.OwnProvider;
@@ -18,8 +19,8 @@ record ParameterRequest(Work work) implements AlgorithmParameterSpec {
 
   static final String TYPE = "AlgorithmParameters";
 
-  ParameterRequest(String name, String place) {
-    this(Work.request(TYPE, name + " " + place));
+  ParameterRequest(String name, Place place) {
+    this(Work.request(TYPE, name + " " + place.hashCode()));
   }
 
   /** Returns the request that parameters have come from, if the program has made one. */

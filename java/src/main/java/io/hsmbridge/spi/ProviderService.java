@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.caller.JdkProviderLoader;
+import io.hsmbridge.caller.Place;
 import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
@@ -151,7 +152,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
 
   /** Has each use of a new SPI reported, with the finding that its name is, if any. */
   private void observe(Object spi, boolean hasFinding) throws NoSuchAlgorithmException {
-    String place = hasFinding ? Observer.place() : "";
+    Place place = hasFinding ? Observer.place() : Place.NOWHERE;
     Observer observer = connection.observer();
     Runnable onUse =
         () -> {
@@ -182,7 +183,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   }
 
   /** Records a refusal, which any cipher of this algorithm can handle, or else a request. */
-  private void askForParameters(SoftwareParameters parameters, String place)
+  private void askForParameters(SoftwareParameters parameters, Place place)
       throws NoSuchAlgorithmException {
     ask("getService", place);
 
@@ -191,7 +192,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     connection.observer().found(finding, requested, place, work, ProviderService::noSuchAlgorithm);
   }
 
-  private void ask(String method, String place) throws NoSuchAlgorithmException {
+  private void ask(String method, Place place) throws NoSuchAlgorithmException {
     Work work = new Work(method, family);
     try {
       connection
