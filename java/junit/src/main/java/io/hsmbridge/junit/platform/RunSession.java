@@ -49,7 +49,7 @@ public final class RunSession implements LauncherSessionListener {
     Launcher launcher = session.getLauncher();
     if (mode == LoginMode.PROGRAM) {
       setUp(launcher);
-      launcher.registerLauncherDiscoveryListeners(new Autodetection());
+      launcher.registerTestExecutionListeners(new Autodetection());
     }
     launcher.registerLauncherDiscoveryListeners(new MissingEngines(failures::add));
 
