@@ -39,7 +39,10 @@ class Code:
         return next((path for path, digests in earlier.items() if self._has_changed(path, digests, {WHOLE})), "")
 
     def outdated_places(self, earlier: Versions, places: Iterable[Place]) -> set[Place]:
-        """Return the places of which a class has changed. For one that names no class, any change counts."""
+        """Return the places of which a class has changed. For one that names no class, any change counts.
+
+        A change of hsmbridge.properties counts for all places.
+        """
         classes = _Classes(earlier)
         changed = {
             path: digests for path, digests in earlier.items() if self._read(path).get(WHOLE) != digests.get(WHOLE)
@@ -58,7 +61,7 @@ class Code:
                 return False
             if is_dir(Path(path).parent) and not self._read(path):
                 return True
-        return self._has_changed(path, digests, names)
+        return self._has_changed(path, digests, {WHOLE} if path.endswith(".properties") else names)
 
     def _has_changed(self, path: str, digests: Mapping[str, str], names: set[str]) -> bool:
         now = self._read(path)

@@ -1,11 +1,11 @@
-"""The findings that a home's hsmbridge.properties accepts or expects, for as long as the home exists."""
+"""The findings that a home's hsmbridge.properties accepts, expects or rejects, for as long as the home exists."""
 
 from __future__ import annotations
 
 import json
 from pathlib import Path
 
-from bridge.production.declarations import Declarations, Reasons
+from bridge.production.declarations import Declarations
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import make_folder, replace_file
 from bridge.store.home.accepted_findings import set_accepted
@@ -13,19 +13,20 @@ from bridge.store.home.accepted_findings import set_accepted
 _FILE = Path("uses", "declared")
 
 
-def declare(folder: Path, accepted: Reasons, expected: Reasons) -> None:
+def declare(folder: Path, declarations: Declarations) -> None:
     """Replace the declarations of a home or of AWS's API, for its strict mode and its report.
 
     Raises:
         HsmError: if the folder cannot be written.
     """
-    if Declarations(accepted, expected) == declared_in(folder):
+    if declarations == declared_in(folder):
         return
 
+    reasons = (declarations.accepted, declarations.expected, declarations.rejected)
     with translate_errors(folder):
         make_folder(folder / _FILE.parent)
-        replace_file(folder / _FILE, json.dumps([dict(accepted), dict(expected)]).encode())
-        set_accepted(folder, accepted)
+        replace_file(folder / _FILE, json.dumps(list(map(dict, reasons))).encode())
+        set_accepted(folder, declarations.accepted)
 
 
 def declared_in(folder: Path) -> Declarations:
@@ -36,6 +37,6 @@ def declared_in(folder: Path) -> Declarations:
     """
     with translate_errors(folder):
         try:
-            return Declarations(*json.loads((folder / _FILE).read_bytes()))
+            return Declarations.of_file(*json.loads((folder / _FILE).read_bytes()))
         except FileNotFoundError, NotADirectoryError:
             return Declarations()

@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.findings.ivs import HAS_NO_IV
-from bridge.engine.findings.observations import PROBED, SET_UP, Observation, Outcome
+from bridge.engine.findings.observations import PROBED, SET_UP, Declared, Observation, Outcome
 from bridge.engine.findings.places import Place, place_as_fields, place_as_text
 from bridge.engine.findings.rules.jce import PARAMETERS, REPLACEABLE
 from bridge.engine.findings.rules.libraries import remedy_at
@@ -16,7 +16,8 @@ from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
 from bridge.engine.findings.rules.ways import Way, way_of
-from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
+from bridge.engine.findings.scopes import narrowest_scope, subjects_at
+from bridge.production.declarations import ACCEPTED, EXPECTED, LINE, REJECTED, TESTED_ALGORITHM, VERBS
 from bridge.production.place_words import describe_place
 from bridge.production.switch_advice import Switch, switches_for
 
@@ -32,7 +33,9 @@ CACHED_KEYS = 500
 _REPLACED_PER_GROWTH = 10
 """A bounded cache replaces many more keys than it adds. It adds a few if threads fill it at the same time."""
 
-SECTIONS = ("refused", "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
+_MAX_CLASSES = 5
+
+SECTIONS = ("refused", REJECTED, "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
 """The keys of the report's JSON. Lost data are in ``habits``, as docs/reference/report.md says."""
 
 HANDLED = "handled"
@@ -64,10 +67,11 @@ Finding = TypedDict(
         "details": list[str],
         "places": list[str],
         "locations": list[Location],  # the same places, in the same order
+        "scopes": list[str],  # the fewest and narrowest that cover all places; none if a place has no class
         "refusals": int,  # how often the program has met a refusal
         "section": NotRequired[str],
         "verdict": NotRequired[str],  # that of a run with this finding alone
-        "reason": NotRequired[str],  # only if it is accepted or expected
+        "reason": NotRequired[str],  # only if it is accepted, expected or rejected
         "what": NotRequired[str],  # only in the list of what is deprecated
     },
 )
@@ -81,14 +85,21 @@ class FailOn(StrEnum):
     NEVER = "never"
 
 
+_ORDER = {name: number for number, name in enumerate(FINDINGS)}
+
 _FAILING = {FailOn.MAY_FAIL: ("fails", "may-fail"), FailOn.FAILS: ("fails",), FailOn.NEVER: ()}
 
 
 class Judgement(NamedTuple):
-    """A verdict, and the findings of all sections in the order of their table."""
+    """A verdict, and the findings of all sections in the order of their table.
+
+    Attributes:
+        unused_lines: the keys of hsmbridge.properties that have accepted or expected nothing.
+    """
 
     verdict: str
     findings: Sequence[Finding]
+    unused_lines: Sequence[str]
 
     def failing(self, fail_on: FailOn) -> list[Finding]:
         """Return the findings that fail a test, the gravest first."""
@@ -117,18 +128,20 @@ _RULINGS = {
 
 def judge(observations: Mapping[Observation, int]) -> Judgement:
     """Judge a test or a run. The result depends only on the counts, with their declarations, and not on their order."""
-    concluded = [each for each in observations if each.outcome == ACCEPTED]
-    accepted = {each.name: each.declared for each in sorted(concluded, key=lambda each: each.declared)}
+    concluded = sorted(each.declared for each in observations if each.declared and each.outcome == ACCEPTED)
     seen_refused = {each.detail for each in observations if each.name == PROBED}
+    unused = {each.declared for each in observations if each.declared and each.name == LINE}
     groups = defaultdict[tuple[str, _Ruling], Counter[Observation]](Counter)
     for conclusion, count in _conclusions(observations):
         if count > 0:
-            declared = accepted.get(conclusion.name, conclusion.declared)
-            ruling = _ruling(conclusion, declared, is_seen_refused=conclusion.name in seen_refused)
+            declared = _declared(conclusion, concluded)
+            ruling = _declared_ruling(conclusion, declared, is_seen_refused=conclusion.name in seen_refused)
             groups[conclusion.name, ruling][conclusion] += count
+            for each in filter(None, (declared, conclusion.declared) if ruling.reason else ()):
+                unused.discard(each._replace(reason=""))
 
     findings = []
-    for name, ruling in sorted(groups, key=lambda group: (list(FINDINGS).index(group[0]), group)):
+    for name, ruling in sorted(groups, key=lambda group: (_ORDER[group[0]], group)):
         finding = finding_for(name, groups[name, ruling])
         finding.update({"section": ruling.section, "verdict": ruling.verdict})
         if ruling.reason:
@@ -137,10 +150,17 @@ def judge(observations: Mapping[Observation, int]) -> Judgement:
             finding.update({"evidence": Evidence.PROBED.value, "at-aws": "refused", "source": "", "see": ""})
         findings.append(finding)
 
-    judgement = Judgement("passes" if any(map(_is_work, observations)) else "empty", findings)
+    lines = [f"{VERBS[each.kind]}.{each.subject}" for each in sorted(unused)]
+    judgement = Judgement("passes" if any(map(_is_work, observations)) else "empty", findings, lines)
     if failing := judgement.failing(FailOn.MAY_FAIL):
-        return Judgement(failing[0]["verdict"], findings)
+        return judgement._replace(verdict=failing[0]["verdict"])
     return judgement
+
+
+def _declared(conclusion: Observation, concluded: Sequence[Declared]) -> Declared | None:
+    """Return the declaration that covers a conclusion. Of ``concluded`` ones, which are sorted, accepting is first."""
+    subjects = subjects_at(conclusion.name, conclusion.place) if concluded else ()
+    return next((each for each in concluded if each.subject in subjects), conclusion.declared)
 
 
 def _conclusions(observations: Mapping[Observation, int]) -> Iterator[tuple[Observation, int]]:
@@ -193,11 +213,18 @@ def _leaks_session_keys(seen: Counter[str]) -> bool:
     return min(seen[Outcome.PEAK], left) >= SESSION_KEYS and not is_cache
 
 
-def _ruling(conclusion: Observation, declared: str, *, is_seen_refused: bool) -> _Ruling:
+def _declared_ruling(conclusion: Observation, declared: Declared | None, *, is_seen_refused: bool) -> _Ruling:
+    ruling = _ruling(conclusion, is_seen_refused=is_seen_refused)
+    match declared:
+        case Declared(kind, _, reason) if kind == ACCEPTED or (kind == EXPECTED and conclusion.outcome != Outcome.DONE):
+            return _Ruling(kind, reason=reason)
+        case Declared(kind, _, reason) if kind == REJECTED and ruling.verdict != "fails":
+            return _Ruling(kind, "fails", reason)
+    return ruling
+
+
+def _ruling(conclusion: Observation, *, is_seen_refused: bool) -> _Ruling:
     rule = FINDINGS[conclusion.name]
-    kind, _, reason = declared.partition(": ")
-    if kind == ACCEPTED or (kind == EXPECTED and conclusion.outcome != Outcome.DONE):
-        return _Ruling(kind, reason=reason)
     if conclusion.outcome == Outcome.FELL_BACK and rule.effect is not Effect.LIMIT:
         return _Ruling(HANDLED)
 
@@ -250,8 +277,16 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
         "details": sorted(details - {""}),
         "places": list(places),
         "locations": [{"place": place_as_fields(place), "details": sorted(its)} for place, its in places.values()],
+        "scopes": _scopes({narrowest_scope(each.place) for each in conclusions}),
         "refusals": refusals,
     }
+
+
+def _scopes(classes: set[str]) -> list[str]:
+    """Return the classes, or if they are many, their packages."""
+    if len(classes) > _MAX_CLASSES:
+        classes = {name.rpartition(".")[0] or name for name in classes}
+    return [] if "" in classes else sorted(classes)
 
 
 def _places_of(conclusions: Iterable[Observation]) -> dict[str, tuple[Place, set[str]]]:

@@ -11,6 +11,7 @@ from bridge.engine.findings.observations import (
     DRILL,
     FAILED,
     INPUT,
+    LOST_PLACES,
     PROBED,
     REPETITIONS,
     TESTED,
@@ -21,7 +22,7 @@ from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType
 from bridge.production.blind_spots import blind_spots_of
 from bridge.production.clues import clues_of
-from bridge.production.declarations import EXPECTED, TOO_FEW_HSMS
+from bridge.production.declarations import EXPECTED, LINE, TOO_FEW_HSMS
 from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KEYS, finding_for, judge
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
 from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Production, production_of
@@ -29,9 +30,8 @@ from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Pr
 Report = dict[str, Any]  # as in JSON; docs/reference/report.md explains the fields
 
 _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
-_NOT_OPERATIONS = frozenset(
-    {ALLOWED_BY_PROBE, AVAILABILITY_CHECK, CLUE, DRILL, FAILED, INPUT, PROBED, REPETITIONS, TESTED, TWIN, TWIN_KEYS}
-)
+_OF_TWINS = frozenset({ALLOWED_BY_PROBE, PROBED, TWIN, TWIN_KEYS})
+_NOT_OPERATIONS = _OF_TWINS | {AVAILABILITY_CHECK, CLUE, DRILL, FAILED, INPUT, LINE, LOST_PLACES, REPETITIONS, TESTED}
 
 
 def report_of(observations: Mapping[Observation, int], rate: int | None = None) -> Report:
@@ -67,6 +67,8 @@ def report_of(observations: Mapping[Observation, int], rate: int | None = None) 
     return {
         "verdict": judgement.verdict,
         **sections,
+        "unused-lines": list(judgement.unused_lines),
+        "lost-places": Observation(LOST_PLACES) in observations,
         "tested": _tested(observations),
         "blind-spots": blind_spots_of(observations),
         "clues": clues_of(observations),

@@ -18,12 +18,12 @@ from typing import Any, NamedTuple
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.findings.earlier_places import place_in
-from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.places import place_as_fields, place_from_fields
+from bridge.engine.findings.observations import Declared, Observation
+from bridge.engine.findings.places import Place, place_as_fields, place_from_fields
 from bridge.engine.findings.rules.table import FINDINGS, RETIRED
 from bridge.locate.runs import KEPT_RUNS, RUN, is_named
 from bridge.production.code_versions import Code, Versions
-from bridge.production.declarations import Declarations
+from bridge.production.declarations import VERBS, Declarations
 from bridge.production.earlier_releases import upgraded
 from bridge.production.judge import SECTIONS
 from bridge.production.report import Report, report_of
@@ -38,7 +38,7 @@ UNFINISHED = "unfinished"
 MAX_RATE = 10**9
 
 JsonObservations = list[Sequence[Any]]
-"""Observations for a file or a pipe: name with any declaration, detail, place, count, and any outcome."""
+"""Observations for a file or a pipe: name, detail, place, count, and any outcome and declaration."""
 
 _SEPARATE_PARTS = 32
 _MAX_COUNT = 2**63
@@ -57,6 +57,7 @@ class Part(NamedTuple):
         written: seconds since 1970.
         versions: of its code; none in a named run, which tests one version.
         tests: the share of each test in ``observations``; only pytest names its tests.
+        folder: the one in which the process ran.
     """
 
     writer: str
@@ -66,6 +67,7 @@ class Part(NamedTuple):
     observations: Mapping[Observation, int]
     versions: Versions
     tests: Mapping[str, Counter[Observation]] = _NOTHING
+    folder: str = ""
 
     def without_tests(self, names: Set[str]) -> Part:
         """Return this part without the observations of some tests."""
@@ -90,6 +92,11 @@ class ReportFile(NamedTuple):
         for part in self.parts:
             observations.update(part.observations)
         return observations
+
+    @property
+    def modules(self) -> dict[Place, str]:
+        """For each place, the folder in which its tests ran."""
+        return {each.place: part.folder for part in self.parts for each in part.observations}
 
     def of_run(self, run: str) -> ReportFile:
         """Return the parts of a named run, with those without a name that came later.
@@ -153,8 +160,13 @@ def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
     return list(valid.values())
 
 
-def update_report_file(file: Path, rate: int | None, change: Callable[[Sequence[Part]], Sequence[Part]]) -> None:
-    """Replace the parts of a file, which other processes may write too.
+def update_report_file(
+    file: Path,
+    rate: int | None,
+    change: Callable[[Sequence[Part]], Sequence[Part]],
+    then: Callable[[ReportFile], None] = lambda _: None,
+) -> None:
+    """Replace the parts of a file, which other processes may write too. They wait while ``then`` gets the latest run.
 
     Raises:
         OSError, HsmError: if it cannot be locked or written.
@@ -174,12 +186,14 @@ def update_report_file(file: Path, rate: int | None, change: Callable[[Sequence[
             "parts": list(map(_as_json, parts)),
         }
         replace_file(path, f"{printable_json(content, indent=2)}\n".encode(), private=False)
+        then(latest)
 
 
 def _as_json(part: Part) -> Report:
     return {
         "writer": part.writer,
         "run": part.run,
+        "folder": part.folder,
         "versions": part.versions,
         "written": part.written,
         "finished": part.is_finished,
@@ -206,9 +220,8 @@ def observations_as_json(observations: Mapping[Observation, int]) -> JsonObserva
     """Return observations for JSON."""
     rows: JsonObservations = []
     for each, count in observations.items():
-        name = f"{each.name} is {each.declared}" if each.declared else each.name
-        row = (name, each.detail, place_as_fields(each.place), count)
-        rows.append((*row, str(each.outcome)) if each.outcome else row)
+        row = (each.name, each.detail, place_as_fields(each.place), count, str(each.outcome), each.declared)
+        rows.append(row if each.declared else row[:5] if each.outcome else row[:4])
     return rows
 
 
@@ -220,7 +233,14 @@ def observations_from_json(rows: Iterable[Any]) -> Counter[Observation]:
     """
     observations = Counter[Observation]()
     for row in rows:
-        name, _, declared = _typed(row[0], str).partition(" is ")
+        name, _, kind_and_reason = _typed(row[0], str).partition(" is ")
+        declared = Declared(*(_typed(part, str) for part in row[5])) if row[5:] else None
+        if kind_and_reason:  # up to version 0.8.0
+            kind, _, reason = kind_and_reason.partition(": ")
+            declared = Declared(kind, name, reason)
+        if declared and declared.kind not in VERBS:
+            raise TypeError
+
         place = place_in(row[2]) if isinstance(row[2], str) else place_from_fields(row[2])
         observation = Observation(name, _typed(row[1], str), place, "".join(row[4:5]), declared)
         observations[observation] += _number(_typed(row[3], int), 1, _MAX_COUNT)
@@ -257,7 +277,7 @@ def _parse(content: Report, changed: float) -> ReportFile:
         )
 
     # Such a finding would be taken for an operation, and pass.
-    names = {finding["row"] for section in SECTIONS for finding in content[section]}
+    names = {finding["row"] for section in SECTIONS for finding in content.get(section, ())}
     if names - FINDINGS.keys() - RETIRED:
         raise ValueError("it has findings of a newer release of hsmbridge, which you need to judge it")
     if not content["parts"]:
@@ -275,6 +295,7 @@ def _parse_part(part: Any) -> Part:
         is_finished=_typed(part["finished"], bool),
         observations=observations,
         versions={path: _typed(digests, dict) for path, digests in _typed(part.get("versions", {}), dict).items()},
+        folder=_typed(part.get("folder", ""), str),
         tests={name: upgraded(_parse_share(pairs, part["uses"])) & observations for name, pairs in shares.items()},
     )
 

@@ -13,13 +13,15 @@ from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS
 from bridge.production import report_words as words
 from bridge.production.judge import HANDLED, SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
-from bridge.production.report_words import MAX_FAILURES, MAX_SHOWN, OF_COMMAND, VERDICTS, Spelling
+from bridge.production.report_errors import Errors, describe_clue
+from bridge.production.report_words import MAX_FAILURES, MAX_SHOWN, OF_COMMAND, Spelling
 from bridge.production.sizing import SOURCE
 from bridge.quoting import printable
 
 VERBOSE = "HSMBRIDGE_REPORT_VERBOSE"
 
 _MAX_KINDS = 4
+_NO_WORK = ("login", "random")
 
 _SPEEDS = {
     Evidence.DOCUMENTED: "by the speed that AWS publishes",
@@ -38,7 +40,24 @@ def lines(
     Args:
         explained: the findings whose remedy the reader has seen in a failed test.
     """
-    return map(printable, _Text(report, verbose, spelling, explained).lines())
+    return map(printable, _Text(report, Errors(report), verbose, spelling, explained).lines())
+
+
+def lines_of_test(report: Report) -> list[str]:
+    """Return a line for each finding and note of one test, for the runner's XML report."""
+    findings = [each for group in words.groups(report, verbose=False) for each in group.findings]
+    return [
+        printable(f"{each['row']}: {words.brief(each)}{_first_place(each)}")
+        for each in findings
+        if each["section"] not in SETTLED_SECTIONS
+    ]
+
+
+def _first_place(finding: Finding) -> str:
+    if not finding["places"]:
+        return "."
+    first, *others = finding["places"]
+    return f", at {first} and {_more_places(len(others))}" if others else f", at {first}"
 
 
 def failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
@@ -54,6 +73,7 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
         yield f"{finding['row']} ({words.heading_of(finding)})"
         yield f"  {words.use_sentence(finding)}"
         yield f"  {words.aws_sentence(finding)}"
+        yield from (f"  {sentence}" for sentence in words.rejection(finding))
         yield f"  Remedy: {finding['remedy']}."
         yield from (f"  {line}" for line in _source_lines(finding))
 
@@ -66,7 +86,7 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
 
 def _failure_summary(findings: Sequence[Finding]) -> str:
     first, *others = findings
-    summary = f"{VERDICTS[first['verdict']]} The program {first['use']} ({first['row']})."
+    summary = f"{words.verdict_sentence(first)} The program {first['use']} ({first['row']})."
     if others:
         names = [finding["row"] for finding in others]
         summary += f" Also: {words.first_few(names)}."
@@ -83,6 +103,7 @@ def _source_lines(finding: Finding) -> Iterator[str]:
 @dataclass(frozen=True)
 class _Text:
     report: Report
+    errors: Errors
     verbose: bool
     spelling: Spelling
     explained: Collection[str]
@@ -92,8 +113,7 @@ class _Text:
         blocks = [block for block in map(list, self._blocks()) if block]
 
         yield f"hsmbridge: {words.headline(self.report)}"
-        if doubt := words.doubt(self.report):
-            yield f"  {doubt}"
+        yield from (f"  {self.spelling.reword(remark)}" for remark in words.remarks(self.report))
 
         if verdict == "passes":
             yield from self._summary()
@@ -113,14 +133,14 @@ class _Text:
         """Yield what the run has done, needs and has not shown, in a line each."""
         report = self.report
         done = words.coverage(report) if report["verdict"] == "passes" else ""
-        work = [each for each in report["operations"] if each["operation"] != "login"]
+        work = [each for each in report["operations"] if each["operation"] not in _NO_WORK]
         if work and not self.verbose:
             kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in work]
             done += f" Operations: {words.first_few(kinds, _MAX_KINDS)}."
         if done:
             yield f"  {done.lstrip()}"
 
-        if cluster := words.cluster_sentences(report):
+        if cluster := words.cluster_sentences(report, verbose=self.verbose):
             yield f"  {cluster}"
         if self.verbose:
             return
@@ -136,6 +156,7 @@ class _Text:
             yield self._group(group)
         yield self._failures()
         yield self._clues()
+        yield self._unused_lines()
 
         if self.verbose:
             yield self._deprecated()
@@ -149,7 +170,7 @@ class _Text:
         more = "details"
         if notes := words.other_notes(self.report):
             more += f", and for more notes, such as {', '.join(notes)}"
-        elif words.shown_clues(self.report, verbose=True) != words.shown_clues(self.report, verbose=False):
+        elif self.errors.clues != words.shown_clues(self.report, self.errors, verbose=False):
             more += ", and for what else the HSM saw"
         return f"Use {self.spelling.verbose} for {more}."
 
@@ -169,11 +190,13 @@ class _Text:
         if name in self.explained and finding["verdict"] != "passes":
             yield f"  {name}: the failed test has the remedy."
             yield from self._places(finding)
+            yield from self._messages(finding)
         elif finding["section"] == HANDLED and not self.verbose:
             yield from self._note(finding)
         elif finding["section"] in SETTLED_SECTIONS:
             yield from _wrap(f"{name}: {words.brief(finding)}", "  ")
             yield from self._places(finding)
+            yield from self._messages(finding) if self.verbose else ()
         elif self.verbose or words.needs_explaining(finding, self.report):
             yield from self._explanation(finding)
         else:
@@ -183,7 +206,9 @@ class _Text:
         yield f"  {finding['row']}"
         yield from _wrap(words.use_sentence(finding))
         yield from self._places(finding)
-        yield from _wrap(words.aws_sentence(finding))
+        yield from self._messages(finding)
+        for sentence in (words.aws_sentence(finding), *words.rejection(finding)):
+            yield from _wrap(sentence)
         yield from _wrap(f"Remedy: {self.spelling.reword(finding['remedy'])}.")
         if finding["refusals"]:
             yield f"    {words.how_to_expect(finding, self.spelling)}"
@@ -192,16 +217,16 @@ class _Text:
     def _note(self, finding: Finding) -> Iterator[str]:
         """Yield one line. Only a note about failed calls has more, because no other list has their places."""
         line = f"  {finding['row']}: {words.brief(finding)}"
-        if not finding["places"]:
-            yield f"{line}."
-            return
-
-        first, *others = finding["places"]
-        if not others or finding["row"] in ABOUT_FAILED_CALLS:
-            yield f"{line}, at {first}"
-            yield from _at(others, MAX_FAILURES)
+        if finding["row"] in ABOUT_FAILED_CALLS and finding["places"]:
+            yield f"{line}, at {finding['places'][0]}"
+            yield from _at(finding["places"][1:], MAX_FAILURES)
+            yield from self._messages(finding)
         else:
-            yield f"{line}, at {first} and {_more_places(len(others))}"
+            yield f"{line}{_first_place(finding)}"
+
+    def _messages(self, finding: Finding) -> Iterator[str]:
+        for message in self.errors.messages_of(finding):
+            yield from _wrap(message)
 
     def _places(self, finding: Finding) -> Iterator[str]:
         has_failed = finding["refusals"] or finding["row"] in ABOUT_FAILED_CALLS
@@ -209,22 +234,22 @@ class _Text:
         return _at(finding["places"], None if self.verbose else most)
 
     def _failures(self) -> Iterator[str]:
-        failures = self.report["blind-spots"]["failures"]
+        failures = self.errors.failures
         if not failures:
             return
 
         shown = failures if self.verbose else failures[:MAX_FAILURES]
         yield words.FAILURES
         for failure in shown:
-            yield f"  {words.describe_failure(failure)}"
-            for message in words.messages_of(failure, self.report):
+            yield f"  {words.describe_failure(failure.call)}"
+            for message in failure.messages:
                 yield from _wrap(message)
         yield from _rest(len(failures) - len(shown))
 
     def _clues(self) -> Iterator[str]:
         places = defaultdict[str, list[str]](list)
-        for clue in words.shown_clues(self.report, verbose=self.verbose):
-            places[words.describe_clue(clue)] += filter(None, [clue["place"]])
+        for clue in words.shown_clues(self.report, self.errors, verbose=self.verbose):
+            places[describe_clue(clue)] += filter(None, [clue["place"]])
         if not places:
             return
 
@@ -234,6 +259,11 @@ class _Text:
             yield from _wrap(text, "  ")
             yield from _at(places[text], None if self.verbose else MAX_SHOWN)
         yield from _rest(len(places) - len(texts))
+
+    def _unused_lines(self) -> Iterator[str]:
+        if unused := self.report["unused-lines"]:
+            yield words.UNUSED_LINES
+            yield from (f"  {line}" for line in unused)
 
     def _deprecated(self) -> Iterator[str]:
         if deprecated := words.deprecated(self.report, verbose=True):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.habits import LOOP
 from bridge.engine.findings.observations import SET_UP
 from bridge.engine.findings.rules.rule import Evidence
@@ -20,9 +19,10 @@ from bridge.engine.keys.attributes import KeyType
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.blind_spots import BlindSpots, FailedCall, is_of_pkcs11
 from bridge.production.clues import Clue
-from bridge.production.declarations import ACCEPTED, EXPECTED
+from bridge.production.declarations import ACCEPTED, EXPECTED, REJECTED
 from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KEYS, Finding
 from bridge.production.report import Report
+from bridge.production.report_errors import Errors
 
 VERDICTS = {
     "fails": "This would fail in production.",
@@ -34,10 +34,13 @@ VERDICTS = {
 
 _EMPTY_WITH_FACTS = "The program has done no work with a key. If it has failed, what the HSM saw may tell why."
 
+_REJECTED = "This does something that your team rejects."
+
 _LOST_DATA = "lost-data"
 _HEADINGS = {
     "refused": "AWS refuses",
     _LOST_DATA: "Data that nobody can decrypt",
+    REJECTED: "Your team rejects",
     "may-be-refused": "AWS may refuse",
     "limits": "Limits and waiting times that the program does not keep to",
     "habits": "Habits that can harm production",
@@ -54,6 +57,12 @@ FAILURES = "Operations that failed"
 CLUES = "What else the HSM saw"
 BLIND_SPOTS = "This run has not shown"
 DEPRECATED = "Deprecated at AWS"
+UNUSED_LINES = "Lines of hsmbridge.properties that accepted nothing in this run"
+
+LOST_PLACES = (
+    "hsmbridge had no room for more places, so some are missing. To see them, mend those that it shows, "
+    "run `hsmbridge report --clear`, and test again."
+)
 
 _EVIDENCE = {
     Evidence.PROBED: "The probe has seen this on your cluster",
@@ -74,13 +83,14 @@ class Spelling(NamedTuple):
     """How the reader of a report gives its options; by default to ``hsmbridge report``.
 
     Attributes:
-        expect: what to do about an expected refusal, with ``{}`` for its name.
+        expect: what to do about an expected refusal, with ``{}`` for the options, each of which is ``expect_option``.
         reword: adapts the remedy of a finding.
     """
 
     verbose: str = "--verbose"
     rate: str = "--rate or HSMBRIDGE_RATE"
-    expect: str = 'add `--expect "{}=REASON"` to the check'
+    expect: str = "add `{}` to the check"
+    expect_option: str = '--expect "{}=REASON"'
     reword: Callable[[str], str] = str
 
 
@@ -106,14 +116,27 @@ def headline(report: Report) -> str:
     has_facts = report["clues"] or report["blind-spots"]["failures"] or any(map(_may_explain, report["notes"]))
     if report["verdict"] == "empty" and has_facts:
         return _EMPTY_WITH_FACTS
+    failing = [each for section in SECTIONS for each in report[section] if each["verdict"] == "fails"]
+    if report["verdict"] == "fails":
+        return verdict_sentence(min(failing, key=lambda each: each["section"] == REJECTED))
     return VERDICTS[report["verdict"]]
+
+
+def verdict_sentence(finding: Finding) -> str:
+    """Say what the verdict of a finding means. One that the team rejects may work in production."""
+    return _REJECTED if finding["section"] == REJECTED else VERDICTS[finding["verdict"]]
+
+
+def remarks(report: Report) -> list[str]:
+    """Return the sentences that qualify the verdict."""
+    return list(filter(None, [_doubt(report), LOST_PLACES if report["lost-places"] else ""]))
 
 
 def _may_explain(finding: Finding) -> bool:
     return finding["row"] in MAY_EXPLAIN_FAILURES
 
 
-def doubt(report: Report) -> str:
+def _doubt(report: Report) -> str:
     """Return the sentence that qualifies a pass whose notes infer that AWS fails; empty if there are none."""
     notes = [each for each in report["notes"] if _applies(each, report) and not _may_explain(each)]
     names = [each["row"] for each in notes if each["evidence"] == Evidence.INFERRED]
@@ -208,7 +231,18 @@ def how_we_know(finding: Finding) -> str:
 
 def how_to_expect(finding: Finding, spelling: Spelling = OF_COMMAND) -> str:
     """Return the sentence that says how to declare a refusal."""
-    return f"If you expect this error, {spelling.expect.format(finding['row'])}."
+    options = " ".join(map(spelling.expect_option.format, narrowest_subjects(finding)))
+    return f"If you expect this error, {spelling.expect.format(options)}."
+
+
+def narrowest_subjects(finding: Finding) -> list[str]:
+    """Return what a team must accept or expect to cover all places of a finding, and little else."""
+    return [f"{finding['row']}@{scope}" for scope in finding["scopes"]] or [finding["row"]]
+
+
+def rejection(finding: Finding) -> list[str]:
+    """Return a sentence with the team's reason, if it rejects a finding."""
+    return [f"Your team rejects this: {finding['reason']}"] if finding["section"] == REJECTED else []
 
 
 def deprecated(report: Report, *, verbose: bool) -> list[Finding]:
@@ -217,38 +251,9 @@ def deprecated(report: Report, *, verbose: bool) -> list[Finding]:
     return [each for each in report["deprecated"] if verbose or each["row"] not in needs]
 
 
-def shown_clues(report: Report, *, verbose: bool) -> list[Clue]:
-    """Return the clues that a reader needs, without the messages that stand with the failed calls."""
-    if report["verdict"] == "passes" and not verbose:
-        return []
-    failures = report["blind-spots"]["failures"]
-    return [clue for clue in report["clues"] if not any(_message_in(clue, each) for each in failures)]
-
-
-def _message_in(clue: Clue, failure: FailedCall) -> str:
-    """Return what a clue says about a failed call; empty if it is about something else."""
-    if clue["kind"] == ClueKind.PIN_WITHOUT_USER and failure["error"] == "CKR_PIN_INCORRECT":
-        return describe_clue(clue)
-
-    if is_of_pkcs11(failure["call"]):
-        # The module reports the call, and the engine its message, so only the return code joins them.
-        prefix = f"{failure['error']}: "
-    elif clue["place"] == failure["place"]:
-        prefix = f"{failure['call']}: {failure['error']}: "
-    else:
-        return ""
-    return clue["text"].removeprefix(prefix) if clue["text"].startswith(prefix) else ""
-
-
-def messages_of(failure: FailedCall, report: Report) -> list[str]:
-    """Return the first few messages of a failed call."""
-    messages = dict.fromkeys(_message_in(clue, failure) for clue in report["clues"])
-    return [message for message in messages if message][:MAX_SHOWN]
-
-
-def describe_clue(clue: Clue) -> str:
-    """Say what has happened, and what may help."""
-    return f"{clue['text']} {clue['remedy']}." if clue["remedy"] else clue["text"]
+def shown_clues(report: Report, errors: Errors, *, verbose: bool) -> list[Clue]:
+    """Return the clues that a reader needs, without those that stand with failed calls and findings."""
+    return errors.clues if verbose or report["verdict"] != "passes" else []
 
 
 def describe_failure(failure: FailedCall) -> str:
@@ -309,7 +314,7 @@ def _tested(report: Report) -> str:
     return f"Tested on {kinds}."
 
 
-def _needed_cluster(report: Report) -> str:
+def _needed_cluster(report: Report, *, verbose: bool) -> str:
     """Describe the cluster that the run needs; empty if any will do."""
     needs = []
     if report["mode"] != "any":
@@ -317,16 +322,17 @@ def _needed_cluster(report: Report) -> str:
     elif report["hsm-type"] != "any":
         needs.append(report["hsm-type"])
 
+    # Without a rate, the advice is the same for all who keep keys in the HSM.
     advised = report["advised-hsms"]
-    if advised is not None and advised <= MAX_HSMS:
+    if advised is not None and advised <= MAX_HSMS and (verbose or report["rate"] is not None):
         needs.append(f"{advised} HSMs to keep running while AWS replaces one")
     return ", and ".join(needs)
 
 
-def cluster_sentences(report: Report) -> str:
+def cluster_sentences(report: Report, *, verbose: bool) -> str:
     """Say which cluster the run needs, and what its rate takes; empty if there is nothing to say."""
     sentences = []
-    if cluster := _needed_cluster(report):
+    if cluster := _needed_cluster(report, verbose=verbose):
         sentences.append(f"Production needs {cluster}.")
     if report["rate"] is not None:
         sentences.append(_rate_sentence(report))

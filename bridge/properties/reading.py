@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import difflib
+import re
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 from bridge.engine.errors import HsmError
+from bridge.engine.findings.places import Frame, Place
+from bridge.engine.findings.scopes import subjects_at
 from bridge.engine.model.profiles import mode_of
 from bridge.manual import link
-from bridge.production.declarations import checked_reasons
+from bridge.production.declarations import REJECTED, VERBS, checked_reasons
 from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, unescaped, unquoted, with_slashes
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
@@ -19,6 +23,7 @@ from bridge.system.working_directory import working_directory
 from bridge.text import absolute_path, strip_bom_and_newline
 
 _MAX_KEY_LENGTH = 64  # of a misspelt key
+_WITH_SCOPE = "accept.ecdsa-p1363@com.example.Demo = Only the demo uses it"
 _WHERE_A_LABEL_ENDS = "If the label has a colon or a blank, write ` = ` after it."
 
 
@@ -60,6 +65,8 @@ def parse_properties(file: Path, content: bytes) -> Properties:
     seen: dict[tuple[str, str], Line] = {}
     for line in lines_of(file, content):
         field = _field_of(line)
+        if field in VERBS:
+            line = _with_scope_in_key(line)
         line = line.with_remarks(*SETTINGS[field].remarks(line))
 
         entry = _add_line(values, field, line)
@@ -72,12 +79,31 @@ def parse_properties(file: Path, content: bytes) -> Properties:
                 cause += f" {_WHERE_A_LABEL_ENDS}"
             raise line.error(cause)
 
-    for field in values.keys() & {"accepted", "expected"}:
+    for field in values.keys() & VERBS.keys():
         values[field] = checked_reasons(values[field])  # without retired findings
 
     properties = Properties(**values)
     _require_consistent(properties)
+    for (field, subject), line in seen.items():
+        if field == REJECTED:
+            _require_effect(properties, subject, line)
     return properties
+
+
+def _with_scope_in_key(line: Line) -> Line:
+    """Java's format ends a key at a blank or a colon. The rest of a scope would then be a part of the reason."""
+    text = re.sub(r"^([^\s=:@]+)\s*@\s*", r"\1@", line.text)
+    if re.match(r"[^\s=:@]+@", text) and not re.match(r"[^\s=:]+\s*(=|:\s)", text):
+        raise line.error("After the @ comes one package or class, without a line number, and then `=`.", _WITH_SCOPE)
+    return replace(line, text=text)
+
+
+def _require_effect(properties: Properties, rejected: str, line: Line) -> None:
+    """Refuse to reject what another line accepts or expects as a whole."""
+    name, _, scope = rejected.partition("@")
+    for subject in subjects_at(name, Place(Frame(scope.removesuffix(".*"), ""))):
+        if subject in properties.accepted or subject in properties.expected:
+            raise line.error(f"Another line accepts or expects {subject}, and wins. Narrow it, or delete one of them.")
 
 
 def _add_line(values: dict[str, Any], field: str, line: Line) -> Entry:
@@ -157,7 +183,10 @@ def _entry(line: Line, setting: Setting, key: str, value: str) -> Entry:
     name = unquoted(unescaped(key).partition(".")[2].strip())
     if not name:
         raise Mistake(f"The key lacks its {placeholder.lower()} after the dot.")
-    return Entry(line, name.lower() if placeholder == "NAME" else name, value)
+    if placeholder == "NAME":
+        own, at, scope = name.partition("@")
+        name = own.lower() + at + scope
+    return Entry(line, name, value)
 
 
 def _require_consistent(properties: Properties) -> None:

@@ -11,7 +11,7 @@ from typing import Annotated, NamedTuple
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.production.declarations import checked_reasons
+from bridge.production.declarations import Declarations, checked_reasons
 from bridge.production.judge import FailOn
 from bridge.properties import remarks
 from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
@@ -22,6 +22,8 @@ from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
 from bridge.text import TRUE_WORDS, absolute_path
+
+_NO_PATH = re.compile(r"(?i)[$=]|%\w+%|^(classpath|file):|/$|^(false|no|off)$")
 
 
 class Entry(NamedTuple):
@@ -52,7 +54,8 @@ class Setting:
     """A key of the file.
 
     Attributes:
-        key: with ``.NAME``, ``.LABEL`` or ``.FILE`` if there is a line for each of several. Only a NAME ignores case.
+        key: with ``.NAME``, ``.LABEL`` or ``.FILE`` if there is a line for each of several. Only a NAME ignores case,
+            up to any ``@``.
         parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
         example: a line for errors.
         needs_files: whether a line asks for the machine's files, and so for an HSM before the first test. Java must
@@ -158,9 +161,18 @@ def _store_password(entry: Entry) -> str:
 def _chosen_path(entry: Entry) -> NamedPath | None:
     if entry.path.lower() in TRUE_WORDS:
         return None
-    if re.search(r"(?i)[$=]|%\w+%|^(classpath|file):|/$|^(false|no|off)$", entry.path) or not entry.path.isprintable():
+    if _NO_PATH.search(entry.path) or not entry.path.isprintable():
         raise Mistake("This takes the path of a file, without placeholders or `=`. It begins in the working directory.")
     return NamedPath(entry.line, absolute_path(entry.path))
+
+
+def _folder(entry: Entry) -> NamedPath:
+    path = entry.path.rstrip("/")
+    if _NO_PATH.search(path) or path.lower() in ("", *TRUE_WORDS) or not path.isprintable():
+        raise Mistake(
+            "This takes the path of a folder, without placeholders or `=`. It begins in the working directory."
+        )
+    return NamedPath(entry.line, absolute_path(path))
 
 
 def _machine_file(key: str, path: str) -> Setting:
@@ -262,6 +274,13 @@ class Properties:
     expected: Annotated[
         Mapping[str, str], Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", needs_files=False)
     ] = field(default_factory=dict)
+    rejected: Annotated[
+        Mapping[str, str],
+        Setting("reject.NAME", _reason, "reject.label-in-use = We find keys by their label", needs_files=False),
+    ] = field(default_factory=dict)
+    report_folder: Annotated[
+        NamedPath | None, Setting("report-folder", _folder, "report-folder = target/hsmbridge", needs_files=False)
+    ] = None
     fail_on: Annotated[FailOn, Setting("fail-on", partial(_member, FailOn), "fail-on = fails", needs_files=False)] = (
         FailOn.MAY_FAIL
     )
@@ -270,6 +289,11 @@ class Properties:
     def default_user(self) -> str | None:
         """The user of the environment, or else the first one."""
         return self.environment_login or next(iter(self.users), None)
+
+    @property
+    def declarations(self) -> Declarations:
+        """The findings that are accepted, expected and rejected."""
+        return Declarations.of_file(self.accepted, self.expected, self.rejected)
 
     @property
     def logins(self) -> dict[str, str]:

@@ -76,7 +76,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
 
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         # The report's file is written by this process.
-        variables = {name: value for name, value in os.environ.items() if name != "HSMBRIDGE_REPORT"}
+        variables = {name: value for name, value in os.environ.items() if not name.startswith("HSMBRIDGE_REPORT")}
         self._process = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=variables
         )

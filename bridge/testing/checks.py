@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.places import NOWHERE, Frame, place_from_fields
-from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT, FINDINGS
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, ALWAYS_REFUSED_IF_STRICT, FINDINGS
+from bridge.engine.findings.scopes import name_of
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.declarations import Reasons
 from bridge.production.judge import HANDLED, FailOn, Finding, judge
-from bridge.production.report_text import failure_lines
+from bridge.production.report import report_of
+from bridge.production.report_text import failure_lines, lines_of_test
+from bridge.production.report_words import narrowest_subjects
 from bridge.quoting import printable
 from bridge.testing.failure_clues import failure_clues
 
@@ -42,14 +45,33 @@ class Failure:
         """The names of those whose refusal the program has met, which the test can expect."""
         return [finding["row"] for finding in self.findings if finding["refusals"]]
 
-    def advice(self, declaration: Callable[[str, Sequence[str]], str]) -> list[str]:
-        """Say how to make the test pass. ``declaration`` spells ``accept`` or ``expect`` for some names."""
+    def advice(self, declaration: Callable[[str, Sequence[str]], str], *, is_narrow: bool = False) -> list[str]:
+        """Say how to make the test pass.
+
+        Args:
+            declaration: spells ``accept`` or ``expect`` for some subjects.
+            is_narrow: whether those have scopes, as they should if the declaration is for more than one test.
+        """
         lines = []
-        if self.refusals:
-            lines.append(f"If you expect this error, add: {declaration('expect', self.refusals)}")
-        if self._acceptable():
-            lines.append(f"If it does no harm, accept it: {declaration('accept', self._acceptable())}")
+        for verb, condition, names in (
+            ("expect", "If you expect this error, add", self.refusals),
+            ("accept", "If it does no harm, accept it", self._acceptable()),
+        ):
+            if names:
+                lines.append(f"{condition}: {declaration(verb, self._subjects(names) if is_narrow else names)}")
         return lines
+
+    def lines_for_file(self) -> list[str]:
+        """Return the narrowest lines of hsmbridge.properties, for the findings that name a class."""
+        scoped = [each["row"] for each in self.findings if each["scopes"] and each["row"] in self._acceptable()]
+        return [
+            f"{'expect' if name_of(subject) in self.refusals else 'accept'}.{subject} = REASON"
+            for subject in self._subjects(scoped)
+        ]
+
+    def _subjects(self, names: Collection[str]) -> list[str]:
+        findings = (each for each in self.findings if each["row"] in names)
+        return list(dict.fromkeys(subject for each in findings for subject in narrowest_subjects(each)))
 
     def _acceptable(self) -> list[str]:
         """Return the names that a team may want to accept. A loss of data is never harmless."""
@@ -62,6 +84,7 @@ class Failure:
             "names": "\n".join(self.names),
             "acceptable": "\n".join(self._acceptable()),
             "refusals": "\n".join(self.refusals),
+            "subjects": "\n".join(self._subjects(self.names)),
             "frames": "\n".join("\t".join(map(printable, frame)) for frame in self._frames()),
             **switches_by_tool(self.findings),
         }
@@ -108,6 +131,17 @@ class Check:
 
         return Failure("\n".join(failure_lines(findings, self._test)), findings)
 
+    def notes(self) -> list[str]:
+        """Return a line for each finding and note, whether it fails the test or not."""
+        observations = self._observations()
+        return lines_of_test(report_of(observations)) if any(map(_is_about_program, observations)) else []
+
+    def answer(self) -> dict[str, str]:
+        """Return :meth:`new_failure` and :meth:`notes` for a test in another language."""
+        failure = self.new_failure()
+        notes = self.notes()
+        return (failure.as_answer() if failure else {}) | ({"notes": "\n".join(notes)} if notes else {})
+
     def other_refusals(self) -> list[Finding]:
         """Return the refusals that the program has met and not handled, but that do not fail the test."""
         with suppress(HsmError):  # as in :meth:`clues`
@@ -127,6 +161,11 @@ class Check:
         return sum((source() for source in self.sources), Counter[Observation]())
 
 
+def _is_about_program(observation: Observation) -> bool:
+    """Most tests have no such observation, and need no report."""
+    return observation.name in FINDINGS and observation.name not in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
+
+
 def report_at_close(failure: Failure | None, thrown: BaseException | None) -> None:
     """Raise the findings of something that a Python program has closed, or add them to the error that ends its block.
 
@@ -136,7 +175,7 @@ def report_at_close(failure: Failure | None, thrown: BaseException | None) -> No
     if failure is None:
         return
 
-    text = "\n".join([failure.text, "", *failure.advice(_as_argument)])
+    text = "\n".join([failure.text, "", *failure.advice(_as_argument, is_narrow=True)])
     if not isinstance(thrown, Exception):
         raise AssertionError(text)
     thrown.add_note(text)
@@ -163,7 +202,7 @@ def require_passable(reasons: Reasons, strictness: Strictness) -> None:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for such a finding, unless the strict mode is off.
     """
-    for name in reasons:
+    for name in map(name_of, reasons):
         if name in ALWAYS_REFUSED_IF_STRICT and strictness is not Strictness.OFF:
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from bridge.engine.findings.callers import Recent
+from bridge.engine.findings.clues import CLUE, ClueKind
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.places import Place, class_of_test
 from bridge.engine.findings.rules.table import MAY_EXPLAIN_FAILURES
@@ -19,6 +20,8 @@ from bridge.production.report_words import use_sentence
 from bridge.quoting import printable
 
 _HEADING = "What the HSM saw. It may or may not be the cause of this failure."
+_MAKING_KEYS = ("generate", "import", "unwrap")
+
 _MAX_OF_TEST = 6
 _MAX_EARLIER = 3
 _MAX_PLACES = 3
@@ -58,12 +61,14 @@ class ClueLog:
     def __init__(self) -> None:
         self._test = ""
         self._of_test = Counter[Observation]()
+        self._has_made_keys = False
         self._earlier = Recent[Place, Counter[Observation]]()
         self._of_removed: _ByPlace = {}
 
     def add(self, test: str, observations: Mapping[Observation, int]) -> None:
         """Add what a check of a test or a class has taken."""
         self._begin(test)
+        self._has_made_keys |= any(each.name in _MAKING_KEYS for each in observations)
         for telling in telling_by_place(observations).values():
             self._of_test.update(telling)
 
@@ -85,6 +90,9 @@ class ClueLog:
             return
 
         for place, observations in telling_by_place(self._of_test).items():
+            if self._has_made_keys:
+                # Start-up code that creates keys first looks whether they exist.
+                observations.pop(Observation(CLUE, ClueKind.NO_KEY, place), None)
             if place in self._earlier or not _is_called_by(self._test, place):
                 self._earlier.keep(place, self._earlier.get(place, Counter()) + observations)
 
@@ -94,6 +102,7 @@ class ClueLog:
                 del self._earlier[place]
         self._test = test
         self._of_test = Counter()
+        self._has_made_keys = False
 
 
 def _file_of(test: str) -> str:

@@ -23,7 +23,7 @@ class Policy(NamedTuple):
     @classmethod
     def of(cls, properties: Properties) -> Policy:
         """Return that of a file hsmbridge.properties, or the defaults if there is none."""
-        return cls(properties.fail_on, Declarations(properties.accepted, properties.expected))
+        return cls(properties.fail_on, properties.declarations)
 
     def overridden(self, fail_on: object = None, accept: object = None, expect: object = None) -> Policy:
         """Return this with another level, and with further declarations. None changes nothing.
@@ -31,11 +31,9 @@ class Policy(NamedTuple):
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, a blank reason, or if they are no mapping.
         """
-        accepted, expected = self.declarations
-        return Policy(
-            _level(fail_on or self.fail_on),
-            Declarations({**accepted, **_reasons("accept", accept)}, {**expected, **_reasons("expect", expect)}),
-        )
+        accepted = {**self.declarations.accepted, **_reasons("accept", accept)}
+        expected = {**self.declarations.expected, **_reasons("expect", expect)}
+        return Policy(_level(fail_on or self.fail_on), self.declarations._replace(accepted=accepted, expected=expected))
 
     def as_answer(self) -> dict[str, str]:
         """Return it for a test in another language."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import secrets
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import FAILED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.locate.runs import named_run
+from bridge.production import report_folder
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect
 from bridge.production.report import report_of
@@ -26,7 +28,9 @@ from bridge.production.report_file import (
 )
 from bridge.production.report_text import VERBOSE, lines
 from bridge.production.report_words import Spelling
+from bridge.properties.settings import Properties
 from bridge.system import real_time
+from bridge.system.working_directory import working_directory
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 PYTEST = "pytest"
@@ -64,8 +68,11 @@ def build_report(observations: Counter[Observation], rate: int | None = None) ->
 
 def report_lines(report: dict[str, Any], explained: Collection[str] = (), spelling: Spelling = IN_TESTS) -> list[str]:
     """Return a report as text, in the form that the environment asks for; see :func:`lines` for ``explained``."""
-    verbose = setting(VERBOSE).strip().lower() in TRUE_WORDS
-    return list(lines(report, verbose=verbose, spelling=spelling, explained=explained))
+    return list(lines(report, verbose=_is_verbose(), spelling=spelling, explained=explained))
+
+
+def _is_verbose() -> bool:
+    return setting(VERBOSE).strip().lower() in TRUE_WORDS
 
 
 class RunReport:
@@ -81,14 +88,16 @@ class RunReport:
     """
 
     def __init__(
-        self, file: str = "", rate: str = "", runner: str = "tests", code: Iterable[str] | None = None
+        self, file: str = "", rate: str = "", runner: str = "tests", code: Iterable[str] | None = None, folder: str = ""
     ) -> None:
-        """File, rate and code default to variables."""
+        """File, rate, code and the folder for all formats default to variables."""
         self._observations = Counter[Observation]()
         self._tests = defaultdict[str, Counter[Observation]](Counter)
         self.tests_run: set[str] = set()
         self.began = real_time.time()
         self._file = file or setting("HSMBRIDGE_REPORT")
+        self._folder = folder or setting(report_folder.VARIABLE)
+        self._module = working_directory()
         self._rate = (rate or setting("HSMBRIDGE_RATE")).strip()
         self._writer = secrets.token_hex(8)
         self._run = named_run()
@@ -96,6 +105,18 @@ class RunReport:
         self._contents = Code()
         self.code = set(_class_path() if code is None else code)
         self.publish(is_finished=False)  # an error is reported at the end, when it occurs again
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the report goes to a file."""
+        return bool(self._file or self._folder)
+
+    def follow(self, properties: Properties) -> None:
+        """End the results when hsmbridge.properties changes, and write to its folder unless another is chosen."""
+        self.code.update(str(line.file) for line in properties.lines.values())
+        if properties.report_folder and not self._folder:
+            self._folder = str(properties.report_folder.path)
+            self.publish(is_finished=False)
 
     def add(self, observations: Counter[Observation]) -> None:
         """Add the observations of an HSM that is removed."""
@@ -121,28 +142,34 @@ class RunReport:
         if self._rate and rate is None:
             text.append(f"The rate {self._rate!r} is left out: give the requests per second as a whole number above 0.")
 
-        file = self._file
-        try:
-            if file:
-                own = self._part(observations, is_finished=is_finished)
-                update_report_file(absolute_path(file), rate, lambda parts: self._with_part(parts, own))
-        except OSError as error:
-            text.append(f"The report cannot be written to {file}: {error.strerror}.")
-        except HsmError as error:
-            text.append(f"The report cannot be written to {file}: {error.message}")
-        except ValueError:
-            text.append(
-                f"The report is not added to {file}, which holds something else: delete it, or name another file."
-            )
-
+        if self.is_kept:
+            own = self._part(observations, is_finished=is_finished)
+            if self._file:
+                text += self._write(self._file, rate, own, lambda _: None)
+            if self._folder:
+                text += self._write(os.path.join(self._folder, report_folder.JSON), rate, own, self._write_formats)
         return "".join(f"{line}\n" for line in text)
+
+    def _write(self, file: str, rate: int | None, own: Part, then: Callable[[ReportFile], None]) -> list[str]:
+        """Add this process's part to a file. Return a sentence if that fails."""
+        try:
+            update_report_file(absolute_path(file), rate, partial(self._with_part, own=own), then)
+        except OSError as error:
+            return [f"The report cannot be written to {file}: {error.strerror}."]
+        except HsmError as error:
+            return [f"The report cannot be written to {file}: {error.message}"]
+        except ValueError:
+            return [f"The report is not added to {file}, which holds something else: delete it, or name another file."]
+        return []
+
+    def _write_formats(self, content: ReportFile) -> None:
+        report_folder.write_formats(absolute_path(self._folder), content, self._module, verbose=_is_verbose())
 
     def _part(self, observations: Counter[Observation], *, is_finished: bool) -> Part:
         paths = [] if self._run else sorted(self.code)
         versions = self._contents.versions(paths, (each.place for each in observations))
-        return Part(
-            self._writer, self._run or self.runner, real_time.time(), is_finished, observations, versions, self._tests
-        )
+        run = self._run or self.runner
+        return Part(self._writer, run, real_time.time(), is_finished, observations, versions, self._tests, self._module)
 
     def _with_part(self, parts: Sequence[Part], own: Part) -> list[Part]:
         if own.run == PYTEST and own.is_finished:

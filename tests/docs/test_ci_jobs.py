@@ -19,6 +19,7 @@ from support.examples.projects import REPOSITORY, copy_of, exclusive, output_of
 from support.examples.publishing import published
 from support.needs import needs
 from support.paths import ROOT
+from support.sarif import positions
 from support.short_lived import QUICK_START
 
 GITHUB = yaml.safe_load(block("ci-github").text)["jobs"]["test"]
@@ -119,16 +120,19 @@ def test_the_job_for_github_fails_for_what_fips_mode_forbids(runner, tmp_path):
     report = GITHUB["env"]["HSMBRIDGE_REPORT"].replace("${{ github.workspace }}", str(runner.project.folder))
     runner.variables.update(HSMBRIDGE_REPORT=report, GITHUB_RUN_ID="1", GITHUB_STEP_SUMMARY=str(summary))
     runner.project.edit(SOURCE, "signature.sign();", FORBIDDEN_IN_FIPS_MODE)
-    *build, check = (step["run"] for step in GITHUB["steps"] if "run" in step)
+    *build, check, sarif = (step["run"] for step in GITHUB["steps"] if "run" in step)
 
     built = runner.run(*build)
     if not runner.project.cases():
         output_of(built)  # says why no test has run
     checked = runner.run(check)
+    output_of(runner.run(sarif))
 
     assert built.returncode == 1
     assert checked.returncode == 3, checked.stderr
     assert summary.read_text().startswith(MAY_FAIL)
+    uploaded = runner.project.folder / GITHUB["steps"][-1]["with"]["sarif_file"]
+    assert positions(uploaded.read_text()) == [("fips-triple-des", SOURCE, 14)]
 
 
 @pytest.fixture

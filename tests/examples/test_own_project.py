@@ -1,8 +1,10 @@
 """A new project that has nothing but the blocks of junit.md or pytest.md."""
 
 import os
+import re
 import subprocess
 import sys
+from xml.etree import ElementTree
 
 import pytest
 
@@ -15,6 +17,7 @@ from support.examples.projects import output_of
 from support.examples.publishing import published
 from support.needs import needs
 from support.paths import ROOT
+from support.sarif import positions
 
 JUNIT_4 = "junit:junit:4.13.2"
 SUREFIRE = "org.apache.maven.surefire:surefire"
@@ -69,6 +72,35 @@ def test_the_build_fails_as_the_page_shows(build_file, tmp_path_factory):
     (case,) = project.cases()
     shown.assert_part_of(case.trace)
     shown.assert_lines_in(log)
+
+
+WITH_NOTE = """
+class NoteTest {
+  @org.junit.jupiter.api.Test void readsBytes(io.hsmbridge.testing.TestHsm hsm) throws Exception {
+    var keys = java.security.KeyPairGenerator.getInstance("EC", hsm.provider());
+    keys.initialize(256);
+    keys.generateKeyPair().getPrivate().getEncoded();
+  }
+}
+"""
+
+
+@needs("mvn")
+@pytest.mark.parametrize("build_file", BUILDS)
+def test_the_build_leaves_findings_and_notes_in_xml_and_in_sarif(build_file, tmp_path_factory):
+    project = new_project(build_file, tmp_path_factory, "org.junit.jupiter.api.Test")
+    project.write("src/test/java/NoteTest.java", WITH_NOTE)
+    project.append("src/test/resources/hsmbridge.properties", block("report-folder").text)
+
+    failed_build(project)
+
+    (xml,) = project.folder.rglob("TEST-NoteTest.xml")
+    output = "".join(each.text or "" for each in ElementTree.parse(xml).iter("system-out"))  # noqa: S314
+    assert re.search(r"hsmbridge: null-encoding: .*, at NoteTest.readsBytes\(NoteTest.java:6\)", output)
+    assert positions((project.folder / "target/hsmbridge/hsmbridge.sarif").read_text()) == [
+        ("ecdsa-p1363", "src/test/java/Signer.java", 10),
+        ("null-encoding", "src/test/java/NoteTest.java", 6),
+    ]
 
 
 @needs("mvn")

@@ -34,12 +34,14 @@ class Run:
         left: the provider and the user that the JVM has after the tests.
         errors: the standard error, which ends with the report.
         end: the exception with which the run as a whole has failed, for each session; empty if there is none.
+        notes: the lines that hsmbridge has printed for the XML reports.
     """
 
     traces: dict[str, list[str]]
     left: str
     errors: str
     end: str
+    notes: Sequence[str] = ()
 
     def failures(self) -> dict[str, list[str]]:
         return {name: traces for name, traces in self.traces.items() if any(traces)}
@@ -80,7 +82,7 @@ class JUnit:
         if file is not None:
             (resources / "hsmbridge.properties").write_text(file)
         for name, content in (beside or {}).items():
-            (resources / name).parent.mkdir(exist_ok=True)
+            (resources / name).parent.mkdir(parents=True, exist_ok=True)
             (resources / name).write_bytes(content)
 
         jars = [jar for jar in self.jars if spring or not jar.name.startswith("spring-")]
@@ -101,4 +103,5 @@ class JUnit:
             traces[name].append(base64.b64decode(trace).decode())
         (left,) = re.findall(r"^LEFT (.*)$", ran.stdout, re.MULTILINE)
         ends = [base64.b64decode(end).decode() for end in re.findall(r"^END (.*)$", ran.stdout, re.MULTILINE)]
-        return Run(dict(traces), left, ran.stderr, "\n".join(ends))
+        notes = re.findall(r"^hsmbridge: (.*)$", ran.stdout, re.MULTILINE)
+        return Run(dict(traces), left, ran.stderr, "\n".join(ends), notes)

@@ -15,7 +15,7 @@ pytestmark = needs("mvn")
 
 FILE = "user.orders = test-password"
 SOURCES = HERE / "engines"
-HOW_TO_EXPECT = "add to hsmbridge.properties:\n  expect.ecdsa-p1363 = REASON"
+HOW_TO_EXPECT = "add to hsmbridge.properties:\n  expect.ecdsa-p1363@Program = REASON"
 
 
 def compile_groovy(sources, folder, libraries, *options):

@@ -14,7 +14,7 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
 from bridge.engine.findings.earlier_places import place_in
-from bridge.engine.findings.observations import LOST, TESTED, Observation
+from bridge.engine.findings.observations import LOST, LOST_PLACES, TESTED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import HsmType
@@ -88,6 +88,7 @@ def test_many_places_leave_room_for_every_row(tmp_path):
     found = Counter[str]()
     for use, count in read_uses(tmp_path).items():
         found[use.name] += count
+    assert found.pop(LOST_PLACES) > 1000
     assert found == {**dict.fromkeys((*FINDINGS, *"abcdefghijklmnop"), 1), "hkdf": 2001}
     assert (tmp_path / "uses/0").stat().st_size <= (256 + 1024) * 1024  # the slots, and the whole text of each
 

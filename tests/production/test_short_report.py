@@ -25,7 +25,7 @@ from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MAC
 from bridge.production.report import report_of
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_text import failure_lines, lines
-from bridge.production.report_words import doubt
+from bridge.production.report_words import remarks
 from bridge.testing.fault_drills import DRILLS
 from bridge.testing.run_report import of_test
 
@@ -76,7 +76,7 @@ def test_a_pass_with_three_notes_has_at_most_fourteen_lines():
 
         printed = list(lines(passed))
         assert passed["verdict"] == "passes"
-        assert len(printed) - bool(doubt(passed)) <= 13, printed  # the report of a file has one more
+        assert len(printed) - len(remarks(passed)) <= 13, printed  # the report of a file has one more
         assert all(each.name in "\n".join(printed) for each in needs)
 
 

@@ -145,9 +145,11 @@ def test_one_more_hsm_is_advised_than_the_program_needs(uses, rate, advised):
     assert report_of(uses, rate)["advised-hsms"] == advised
 
 
-def test_token_keys_bring_the_advice_of_three_hsms(home):
+def test_token_keys_bring_the_advice_of_three_hsms_only_into_the_full_report(home):
     generate_and_sign(home)
-    assert "3 HSMs to keep running while AWS replaces one" in run(home, {}, "report").stdout
+    assert "3 HSMs to keep running while AWS replaces one" in run(home, {}, "report", "--verbose").stdout
+    assert "HSMs" not in run(home, {}, "report").stdout
+    assert "3 HSMs" not in run(home, {}, "report", "--format", "markdown").stdout
 
 
 def test_a_short_report_has_the_hsms_for_a_rate(home):

@@ -100,6 +100,8 @@ OF_NO_CLUSTER = {
     "sunpkcs11_config",
     "accepted",
     "expected",
+    "rejected",
+    "report_folder",
     "fail_on",
 }
 """Paths on the tests' machine, and declarations for the verdict."""

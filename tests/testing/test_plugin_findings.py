@@ -10,6 +10,8 @@ from xml.etree import ElementTree
 import pytest
 
 from support.run_files import publish
+from support.sarif import positions
+from support.short_lived import compile_java
 from testing.pytest_runs import run
 
 pytestmark = pytest.mark.programs
@@ -226,7 +228,7 @@ def test_uses(cloudhsm):
 def problems(file):
     """Return the elements for failures and errors in a file of --junitxml, by the name of their test."""
     cases = ElementTree.parse(file).iter("testcase")  # noqa: S314 - pytest has just written it
-    return {case.get("name"): problem for case in cases for problem in case}
+    return {case.get("name"): problem for case in cases for problem in case if problem.tag != "properties"}
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])
@@ -254,6 +256,45 @@ def test_a_finding_fails_its_test(machine, tmp_path, workers):
 
     accepted = json.loads((tmp_path / "report.json").read_text())["accepted"]
     assert [each["reason"] for each in accepted] == ["Only in tests", "A library = old"]
+
+
+GATE = """
+import pytest
+from jpype import JClass
+
+
+@pytest.mark.parametrize("name", ["Demo", "Orders"])
+def test_signs(cloudhsm_provider, name):
+    JClass(name).sign()
+
+
+@pytest.mark.parametrize("text", ["<b>&\\x01]]>"])
+def test_has_a_note(cloudhsm, text):
+    cloudhsm.session.record_finding("provider-rule", text)
+"""
+SIGNS = (
+    'public class %s { public static void sign() throws Exception { java.security.Signature.getInstance("%s", "%s"); }}'
+)
+
+
+def test_the_file_accepts_one_class_and_the_results_are_in_xml_and_sarif(machine, tmp_path):
+    for name in ("Demo", "Orders"):
+        (tmp_path / f"{name}.java").write_text(SIGNS % (name, "SHA256withECDSAinP1363Format", "CloudHSM"))
+    compile_java(list(tmp_path.glob("*.java")), tmp_path / "classes")
+    (tmp_path / "file").write_text("accept.ecdsa-p1363@Demo = A demo\naccept.hkdf = Gone\nreport-folder = out")
+
+    output = run(machine, tmp_path, GATE, "--cloudhsm-properties=file", "--cloudhsm-classpath=classes", "--junitxml=x")
+
+    assert list(problems(tmp_path / "x")) == ["test_signs[Orders]"]
+    assert "  expect.ecdsa-p1363@Orders = REASON\n" in output
+    assert "accepted nothing in this run\n  accept.hkdf\n" in output
+    refusal, note = (each.get("value") for each in ElementTree.parse(tmp_path / "x").iter("property"))  # noqa: S314
+    assert refusal.endswith(", at Orders.sign(Orders.java:1)")
+    assert note.endswith("(<b>&\\u0001]]>).")
+    assert positions((tmp_path / "out/hsmbridge.sarif").read_text()) == [
+        ("ecdsa-p1363", "Orders.java", 1),
+        ("provider-rule", "test_it.py", 12),
+    ]
 
 
 def test_a_failure_names_the_line_of_the_program_that_the_test_has_started(machine, tmp_path):

@@ -9,10 +9,10 @@ from bridge.aws.console.page import Page, Visit
 from bridge.aws.console.report_access import clear, may_clear, scope_of
 from bridge.aws.core.errors import AwsError
 from bridge.production import report_words as words
-from bridge.production.blind_spots import FailedCall
 from bridge.production.clues import Clue
 from bridge.production.collection import collect
 from bridge.production.report import Report, report_of
+from bridge.production.report_errors import Errors, Failure, describe_clue
 
 _MAX_RATE_DIGITS = 9
 
@@ -21,31 +21,34 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     scope = scope_of(visit)
     rate = _rate(visit)
     report = report_of(collect(scope.home, only=scope.folders), rate)
+    errors = Errors(report)
     return {
         "cluster": scope.cluster,
         "report": report,
         "words": words,
         "groups": words.groups(report, verbose=True),
-        "lists": _lists(report),
+        "errors": errors,
+        "lists": _lists(report, errors),
         "may_clear": may_clear(visit),
     }
 
 
-def _lists(report: Report) -> Mapping[str, Sequence[str]]:
+def _lists(report: Report, errors: Errors) -> Mapping[str, Sequence[str]]:
     """Return the lines that follow the findings, by their heading."""
     return {
-        words.FAILURES: [_with_messages(each, report) for each in report["blind-spots"]["failures"]],
-        words.CLUES: [_with_place(each) for each in words.shown_clues(report, verbose=True)],
+        words.FAILURES: [_with_messages(each) for each in errors.failures],
+        words.CLUES: [_with_place(each) for each in errors.clues],
+        words.UNUSED_LINES: report["unused-lines"],
         words.BLIND_SPOTS: [f"{each.phrase}. {each.advice}." for each in words.not_shown(report)],
     }
 
 
-def _with_messages(failure: FailedCall, report: Report) -> str:
-    return ": ".join([words.describe_failure(failure), *words.messages_of(failure, report)])
+def _with_messages(failure: Failure) -> str:
+    return ": ".join([words.describe_failure(failure.call), *failure.messages])
 
 
 def _with_place(clue: Clue) -> str:
-    return f"{words.describe_clue(clue)} At {clue['place']}" if clue["place"] else words.describe_clue(clue)
+    return f"{describe_clue(clue)} At {clue['place']}" if clue["place"] else describe_clue(clue)
 
 
 def _rate(visit: Visit) -> int | None:

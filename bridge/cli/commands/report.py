@@ -26,6 +26,7 @@ from bridge.production.report import Report, report_of
 from bridge.production.report_file import MAX_RATE, Part, ReportFile, read_report_file, still_valid, update_report_file
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
+from bridge.production.report_sarif import sarif_text
 from bridge.production.report_text import VERBOSE, lines
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home, require_home
@@ -33,6 +34,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.home.retired_uses import retired_clusters
 from bridge.store.home.stored_counts import has_other_runs
+from bridge.system.path_checks import is_file
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
@@ -70,12 +72,20 @@ _EFFECT_IN_TABLE = {
     help="Add the remedies of notes, all operations, and the findings about this machine.",
 )
 @click.option(
-    "--format", "form", type=click.Choice(["text", "json", "markdown"]), help="Form of the report; by default text."
+    "--format",
+    "form",
+    type=click.Choice(["text", "json", "markdown", "sarif"]),
+    help="Form of the report; by default text.",
 )
 @click.option("--json", "as_json", is_flag=True, help="The same as --format json. The report is the value of `data`.")
 @click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} unless the verdict is passes.")
 @click.option("--fail-on", type=click.Choice(list(_PASSING)), help="Like --check, with the mildest verdict that fails.")
-@click.option("--accept", multiple=True, metavar="NAME=REASON", help="Leave a finding out of the verdict; repeatable.")
+@click.option(
+    "--accept",
+    multiple=True,
+    metavar="NAME=REASON",
+    help="Leave a finding out of the verdict, or with NAME@CLASS only in that class or package; repeatable.",
+)
 @click.option("--expect", multiple=True, metavar="NAME=REASON", help="The same, only for calls that were refused.")
 @click.option("--clear", is_flag=True, help="Delete what was recorded, or the FILE; with --check, after judging it.")
 @click.option("--table", is_flag=True, help="List all possible findings in Markdown, instead of a report.")
@@ -109,6 +119,7 @@ def report(
       hsmbridge java -cp app.jar Main
       hsmbridge report --rate 2000 --check
       hsmbridge report --check target/hsm.json --format markdown
+      hsmbridge report target/hsm.json --format sarif >hsm.sarif
       hsmbridge report --check hsm.json --accept "hkdf=Only in tests"
     """
     check = check or fail_on is not None
@@ -141,14 +152,18 @@ def report(
     if as_json:
         print_envelope(found)
     elif not only_clears:
-        click.echo("\n".join(_formatted(found, form, verbose=verbose)))
+        click.echo("\n".join(_formatted(found, form, file, verbose=verbose)))
 
     if check and found["verdict"] not in passing:
         context.exit(WOULD_FAIL)
 
 
-def _formatted(found: Report, form: str | None, *, verbose: bool) -> Iterator[str]:
+def _formatted(found: Report, form: str | None, file: Path | None, *, verbose: bool) -> Iterator[str]:
     outdated = found.get("outdated", "")
+    if form == "sarif":
+        modules = _read(file).modules if file and is_file(file) and file.stat().st_size else {}
+        yield sarif_text(found, Path.cwd(), verbose=verbose, modules=modules)
+        return
     if form == "markdown":
         yield from markdown_lines(found, verbose=verbose, warning=outdated)
         return

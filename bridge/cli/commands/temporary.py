@@ -38,6 +38,7 @@ _shape_options = options(
         "HSMBRIDGE_ANY_PRINCIPAL",
         "HSMBRIDGE_RATE",
         "HSMBRIDGE_REPORT",
+        "HSMBRIDGE_REPORT_FOLDER",
         "HSMBRIDGE_REPORT_VERBOSE",
         "HSMBRIDGE_RUN",
         "TMPDIR",
@@ -75,7 +76,8 @@ def temporary(aws: bool, **values: Any) -> None:
                       count each operation since the last check or reset
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,
-                      the answer has "text", and lines of "names" and "frames"
+                      the answer has "text", and lines of "names" and "frames";
+                      "notes" has a line for each finding, also if none fails
       NAME test TEST  the place for findings that no check takes
       NAME report     the "text" of its report
       NAME endpoint   its "host", its "port", and the file of its "ca"

@@ -285,7 +285,7 @@ def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
     set_strictness(home, strictness)
-    declare(home, plan.properties.accepted, plan.properties.expected)
+    declare(home, plan.properties.declarations)
 
     # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
     if plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin:

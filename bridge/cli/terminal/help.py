@@ -185,6 +185,7 @@ _MEANINGS = {
     "HSMBRIDGE_SDK_VERSION": "the version of AWS's client",
     "HSMBRIDGE_RATE": "requests per second in production",
     "HSMBRIDGE_REPORT_VERBOSE": "true: the report has all operations, and more notes",
+    "HSMBRIDGE_REPORT_FOLDER": "the folder for the report in JSON, SARIF and Markdown",
     "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_RUN": "names the run of tests, so that no other run's file counts",
     "HSMBRIDGE_CONFIG": "the configuration file",

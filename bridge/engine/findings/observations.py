@@ -36,6 +36,9 @@ REPETITIONS = "repetitions"
 LOST = "lost-observations"
 """The finding for observations that had no room."""
 
+LOST_PLACES = "lost-places"
+"""The name for findings and failures whose place had no room."""
+
 _MAX_PENDING = 64
 
 
@@ -69,6 +72,14 @@ class Outcome(StrEnum):
     GREW = "grew"  # The program destroys old keys, but the path has reached a new peak all the same.
 
 
+class Declared(NamedTuple):
+    """What a team has declared about a subject; see :mod:`bridge.production.declarations`."""
+
+    kind: str
+    subject: str
+    reason: str = ""
+
+
 class Observation(NamedTuple):
     """Something that a program has done; equal ones are counted.
 
@@ -77,7 +88,7 @@ class Observation(NamedTuple):
         detail: for example an algorithm, or the kind of an operation's key; never a secret or a label.
         place: where in the user's program it happened.
         outcome: an :class:`Outcome`.
-        declared: what the team had declared about the finding then; see :mod:`bridge.production.declarations`.
+        declared: what the team had declared about the finding then.
         key: for an operation, the :func:`label_digest` of its key, and after a space the handle of a token key.
     """
 
@@ -85,7 +96,7 @@ class Observation(NamedTuple):
     detail: str = ""
     place: Place = NOWHERE
     outcome: str = ""
-    declared: str = ""
+    declared: Declared | None = None
     key: str = ""
 
     def without_key(self) -> Observation:
@@ -141,8 +152,8 @@ class ObservationCounts:
         """Return a counter that changes when the counts are next cleared; it is much quicker than :meth:`round`."""
         return new_counter()
 
-    def accepts(self, name: str) -> bool:
-        """Return whether a test has accepted a finding. This may read a file, so ask only before a refusal."""
+    def accepts(self, name: str, place: Place) -> bool:
+        """Return whether a test has accepted a finding here. This may read a file, so ask only before a refusal."""
         return False
 
     def cluster_refuses(self, name: str) -> bool | None:

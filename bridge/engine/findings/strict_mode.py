@@ -122,10 +122,10 @@ def observation_of(name: str, detail: str, place: Place, outcome: Outcome) -> Ob
     return Observation(name, detail, place, outcome)
 
 
-def outcome_of(observations: ObservationCounts, strictness: Strictness, name: str) -> Outcome:
+def outcome_of(observations: ObservationCounts, strictness: Strictness, name: str, place: Place) -> Outcome:
     """Return whether a finding is done or refused: the strict mode lets it pass if a test accepts it."""
-    is_refused = name in FINDINGS and _refuses(observations, strictness, name) and not observations.accepts(name)
-    return Outcome.REFUSED if is_refused else Outcome.DONE
+    is_refused = name in FINDINGS and _refuses(observations, strictness, name)
+    return Outcome.REFUSED if is_refused and not observations.accepts(name, place) else Outcome.DONE
 
 
 def _refuses(observations: ObservationCounts, strictness: Strictness, name: str) -> bool:
@@ -145,7 +145,7 @@ def record_finding(
     Raises:
         HsmError: as :func:`observation_of`, and the :func:`strict_refusal`.
     """
-    outcome = outcome_of(observations, strictness, name)
+    outcome = outcome_of(observations, strictness, name, place)
     observations.add(observation_of(name, detail, place, outcome))
     if outcome is Outcome.REFUSED:
         raise strict_refusal(observations, name, detail, place)

@@ -21,8 +21,8 @@ from bridge.engine.findings.observations import (
 )
 from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.rules.refusals import finding_of
-from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, detail_of
-from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, FINDINGS, detail_of
+from bridge.engine.findings.strict_mode import Strictness, observation_of, outcome_of, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MIN_RSA_BITS
@@ -67,12 +67,13 @@ class Observer:
         if name == self.rules.exempt_from:
             return
 
-        outcome = Outcome.DONE if name in self.rules.allowed else outcome_of(self.observations, self.rules.as_aws, name)
-        if outcome is Outcome.DONE and work is not None:
-            if work.operation == GET_SERVICE:
+        strictness = Strictness.OFF if name in self.rules.allowed else self.rules.as_aws
+        outcome = outcome_of(self.observations, strictness, name, self.place_of(name, place))
+        if outcome is Outcome.DONE and work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
+            # A look at the list of algorithms counts only for the declaration that has let it pass.
+            if work.operation == GET_SERVICE and not (name in FINDINGS and strictness.refuses(name)):
                 return
-            if work.operation == GET_INSTANCE:
-                outcome = Outcome.ASKED
+            outcome = Outcome.ASKED
 
         self.observe(observation_of(name, detail, place, outcome), work)
         if outcome is Outcome.REFUSED:

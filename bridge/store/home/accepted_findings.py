@@ -13,14 +13,14 @@ from bridge.system.files import replace
 _FILE = Path("uses", "accepted")
 
 
-def set_accepted(home: Path, names: Iterable[str]) -> None:
+def set_accepted(home: Path, subjects: Iterable[str]) -> None:
     """Replace the accepted findings of a home, its clusters and its API of AWS.
 
     Raises:
         OSError: if the home cannot be written.
     """
     file = home / _FILE
-    text = "".join(f"{name}\n" for name in names)
+    text = "".join(f"{subject}\n" for subject in subjects)
     if not text:
         file.unlink(missing_ok=True)
         return
@@ -29,7 +29,7 @@ def set_accepted(home: Path, names: Iterable[str]) -> None:
     make_folder(file.parent)
     draft = draft_of(file)
     draft.touch(0o600)
-    draft.write_text(text, "ascii")
+    draft.write_text(text, "utf-8")
     replace(draft, file)
 
 
@@ -39,10 +39,10 @@ def declaring_folders(folder: Path) -> list[Path]:
     return list(dict.fromkeys((folder, home, home / SERVICE)))
 
 
-def is_accepted(folder: Path, name: str) -> bool:
-    """Return whether a finding is accepted for a folder with counts."""
+def read_accepted(folder: Path) -> set[str]:
+    """Return the subjects that are accepted for a folder with counts."""
+    subjects = set[str]()
     for home in declaring_folders(folder):
         with suppress(OSError):
-            if name.encode() in (home / _FILE).read_bytes().split():
-                return True
-    return False
+            subjects.update((home / _FILE).read_text("utf-8", "replace").split())
+    return subjects

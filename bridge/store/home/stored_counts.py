@@ -31,14 +31,17 @@ from typing import BinaryIO, NamedTuple, override
 
 from bridge.engine.findings.clues import CLUE
 from bridge.engine.findings.earlier_places import place_in
-from bridge.engine.findings.observations import LOST, Observation, ObservationCounts, Outcome, new_counter
+from bridge.engine.findings.observations import LOST, LOST_PLACES, Observation, ObservationCounts, Outcome, new_counter
 from bridge.engine.findings.places import NOWHERE, Place, place_as_text, place_from_fields
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.scopes import lets_pass
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import make_folder, open_shared
-from bridge.store.home.accepted_findings import is_accepted
+from bridge.store.home.accepted_findings import read_accepted
 from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, read_at, remove_open_file, write_at
 from bridge.system.locks import try_lock
@@ -58,6 +61,10 @@ _FREE_AFTER_CLEARING = 896
 _FREE_FOR_PLACES = 512
 _FREE_FOR_KEYS = 128
 """With fewer free slots, observations lose their place, and with half as many their detail: names need room."""
+
+_FREE_FOR_REFUSALS = 256
+_FREE_FOR_FIRST_PLACES = 64
+"""Two kinds of observations keep their place for longer: what AWS refuses, and the first one of each finding."""
 
 _OUTCOME_BYTES = 16
 _TEXT_BYTES = _SLOT - _COUNT - _OUTCOME_BYTES
@@ -103,13 +110,14 @@ class StoredCounts(ObservationCounts, Locking):
         self._path: Path | None = None
         self._counters: dict[bytes, memoryview] = {}
         self._subjects = set[Observation]()  # those that have a slot for some outcome
+        self._with_place = set[str]()  # their names
         self._free: list[int] = []
         self._times_cleared = new_counter()
         self._times_seen = 0
 
     @override
-    def accepts(self, name: str) -> bool:
-        return is_accepted(self._home, name)
+    def accepts(self, name: str, place: Place) -> bool:
+        return lets_pass(read_accepted(self._home), name, place)
 
     @override
     def cluster_refuses(self, name: str) -> bool | None:
@@ -175,20 +183,26 @@ class StoredCounts(ObservationCounts, Locking):
             if memory is None:
                 memory = self._open()
 
-            key = _slot_key(observation)
-            if key not in self._counters and self._content is _CLUES and len(self._free) <= self._reserve:
+            if (known := self._counters.get(_slot_key(observation))) is not None:
+                return known
+            if self._content is _CLUES and len(self._free) <= self._reserve:
                 return new_counter()  # no verdict depends on a clue
-            if key not in self._counters:
-                observation = self._what_fits(observation)
-                key = _slot_key(observation)
-            if key not in self._counters:
-                if not self._free:  # closed, or a damaged file
-                    return new_counter()
-                at = self._free.pop()
-                self._save_whole_text(at, observation)
-                memory[at : at + _SLOT] = bytes(_COUNT) + key
-                self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
-            return self._counters[key]
+
+            fitting = self._what_fits(observation)
+            if observation.place and not fitting.place:
+                self._slot(memory, Observation(LOST_PLACES))[0] += 1
+            return self._slot(memory, fitting)
+
+    def _slot(self, memory: mmap.mmap, observation: Observation) -> memoryview:
+        key = _slot_key(observation)
+        if key not in self._counters:
+            if not self._free:  # closed, or a damaged file
+                return new_counter()
+            at = self._free.pop()
+            self._save_whole_text(at, observation)
+            memory[at : at + _SLOT] = bytes(_COUNT) + key
+            self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
+        return self._counters[key]
 
     def _save_whole_text(self, at: int, observation: Observation) -> None:
         """Save what a slot has no room for. If that fails, readers get the beginning."""
@@ -199,16 +213,30 @@ class StoredCounts(ObservationCounts, Locking):
 
     def _what_fits(self, observation: Observation) -> Observation:
         """Return as much of an observation as has room. The outcomes of one subject stay together."""
-        if len(self._free) <= 1:
+        if len(self._free) <= 2:  # for this, and for LOST_PLACES
             return Observation(LOST)
 
         subject = observation._replace(outcome="")
-        if subject not in self._subjects and len(self._free) <= self._reserve:
+        if subject not in self._subjects and len(self._free) <= self._reserve_for(observation):
             subject = subject._replace(place=NOWHERE, key="")
-        if subject not in self._subjects and len(self._free) <= self._reserve // 2:
-            subject = subject._replace(detail="")
-        self._subjects.add(subject)
+            if subject not in self._subjects and len(self._free) <= self._reserve // 2:
+                subject = subject._replace(detail="")
+        self._add_subject(subject)
         return subject._replace(outcome=observation.outcome)
+
+    def _reserve_for(self, observation: Observation) -> int:
+        """Return the number of free slots that an observation must leave to keep its place."""
+        if observation.name not in FINDINGS or not observation.place:
+            return self._reserve
+        if observation.name not in self._with_place:
+            return _FREE_FOR_FIRST_PLACES
+        is_grave = FINDINGS[observation.name].effect in (Effect.REFUSE, Effect.LOSS)
+        return _FREE_FOR_REFUSALS if is_grave or observation.outcome == Outcome.REFUSED else self._reserve
+
+    def _add_subject(self, subject: Observation) -> None:
+        self._subjects.add(subject)
+        if subject.place:
+            self._with_place.add(subject.name)
 
     def _open(self) -> mmap.mmap:
         try:
@@ -220,7 +248,8 @@ class StoredCounts(ObservationCounts, Locking):
         for at in reversed(used):
             key = memory[at + _COUNT : at + _SLOT]
             self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
-        self._subjects = {each._replace(outcome="") for each in _read([self._path] if self._path and used else [])}
+        for observation in _read([self._path] if self._path and used else []):
+            self._add_subject(observation._replace(outcome=""))
         slots = set(range(0, _SIZE - _SLOT, _SLOT))
         self._free = sorted(slots.difference(used), reverse=True)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
@@ -58,13 +58,24 @@ def _options(verb: str, names: Sequence[str]) -> str:
     return " ".join(f'--cloudhsm-{verb}="{name}=REASON"' for name in names)
 
 
-def new_findings(check: Check, declaration: Callable[[str, Sequence[str]], str] = _marker) -> str:
+def new_findings(check: Check, *, is_of_test: bool = True) -> str:
     """Describe the findings that fail a test, and that no earlier call has; empty if there are none."""
     failure = None if check.fail_on is FailOn.NEVER else check.new_failure()
     if failure is None:
         return ""
 
-    lines = [for_pytest(failure.text), "", *advice_on_switches(failure.findings), *failure.advice(declaration)]
+    lines = [
+        for_pytest(failure.text),
+        "",
+        *advice_on_switches(failure.findings),
+    ]
+    if not is_of_test:
+        return "\n".join([*lines, *failure.advice(_options, is_narrow=True)])
+
+    lines += failure.advice(_marker)
+    if for_file := failure.lines_for_file():
+        lines.append("If that holds for this code in all tests, add to the file of `--cloudhsm-properties` instead:")
+        lines += (f"  {line}" for line in for_file)
     return "\n".join(lines)
 
 
@@ -78,4 +89,4 @@ def judge_outside_tests(
         return observations, str(mistake)
 
     declared = policy.declarations.applied_to(observations)
-    return declared, new_findings(Check(place, policy.fail_on, [declared.copy]), _options)
+    return declared, new_findings(Check(place, policy.fail_on, [declared.copy]), is_of_test=False)

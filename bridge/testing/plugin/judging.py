@@ -145,6 +145,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 
     item.stash[_RAISED] = ""
     if call.when == "teardown":
+        # With these, pytest's XML report has the test's findings and notes.
+        report.user_properties += [("hsmbridge", line) for line in unpatched_call(item.stash[_CHECK].notes)()]
         del item.stash[_CHECK]  # another plugin may run the test again
 
 

@@ -43,7 +43,9 @@ def for_pytest(text: str) -> str:
     return text
 
 
-SPELLING = IN_TESTS._replace(rate="--cloudhsm-rate", expect='add `--cloudhsm-expect="{}=REASON"`', reword=for_pytest)
+SPELLING = IN_TESTS._replace(
+    rate="--cloudhsm-rate", expect="add `{}`", expect_option='--cloudhsm-expect="{}=REASON"', reword=for_pytest
+)
 
 
 def messages_of(error: BaseException) -> str:

@@ -26,7 +26,7 @@ from bridge.testing.fixture_options import HELP
 from bridge.testing.patches import unpatched_call
 from bridge.testing.plugin.project import in_project
 from bridge.testing.plugin.scopes import close_machine, take_outside
-from bridge.testing.plugin.settings import configured, given, uses_hsm
+from bridge.testing.plugin.settings import configured, given, properties_file, reading_files, uses_hsm
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
@@ -96,6 +96,7 @@ class Reporter:
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         self._file = ""
+        self._may_be_kept = False  # in a file, or in the folder of a variable or of hsmbridge.properties
         self._began = real_time.time()
         self._process = os.getpid()
         self._results = _Results()
@@ -108,6 +109,7 @@ class Reporter:
     def pytest_sessionstart(self) -> None:
         """Find the report's file, before a test changes the variables or the current folder."""
         self._file = configured(self._config, "report") or setting("HSMBRIDGE_REPORT")
+        self._may_be_kept = bool(self._file or setting("HSMBRIDGE_REPORT_FOLDER") or properties_file(self._config))
         if self._file:
             with suppress(OSError):  # it is reported at the end, when the file is written
                 self._file = str(absolute_path(self._file))
@@ -129,7 +131,7 @@ class Reporter:
 
     def add_run(self, item: pytest.Item) -> None:
         """Note that a test's own code has run."""
-        if self._file:
+        if self._may_be_kept:
             self._results.ran.append(_name_of(item))
 
     def add_twin(self, summary: str) -> None:
@@ -144,10 +146,16 @@ class Reporter:
 
     @unpatched_call
     def _new_part(self) -> RunReport:
+        from bridge.engine.errors import HsmError
+        from bridge.properties.reading import read_properties
         from bridge.testing.run_report import PYTEST, RunReport
 
         with in_project(self._config):
-            return RunReport(self._file, str(configured(self._config, "rate") or ""), PYTEST, self._own_files())
+            part = RunReport(self._file, str(configured(self._config, "rate") or ""), PYTEST, self._own_files())
+            # A mistake in the file fails the tests themselves.
+            with suppress(HsmError), reading_files(self._config, None):
+                part.follow(read_properties(properties_file(self._config)))
+            return part
 
     def _own_files(self) -> list[str]:
         """Return the files of the project that this process has imported."""
@@ -221,7 +229,7 @@ class Reporter:
             self._results.crashed.append("a worker")
 
     def _add_own_files(self) -> None:
-        if self._file:
+        if self._may_be_kept:
             self._results.code += self._own_files()
 
     # After pytest's own, which tears down the fixtures of a test that has ended the run.

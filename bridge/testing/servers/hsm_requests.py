@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
-from functools import partial
 from pathlib import Path
 from threading import TIMEOUT_MAX
 from typing import Any
@@ -138,8 +137,7 @@ class HsmRequests:
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}
 
     def _check(self, fail_on: FailOn, test: str) -> Answer:
-        failure = Check(test, fail_on, [partial(self.take, test)]).new_failure()
-        return failure.as_answer() if failure else {}
+        return Check(test, fail_on, [self.take(test).copy]).answer()
 
     def _inject(self, options: Sequence[str]) -> None:
         faults = self._parse_faults(options)

@@ -44,7 +44,7 @@ from bridge.testing.servers.hsm_requests import Answer, Parser
 from bridge.testing.servers.line_protocol import LineProtocol
 from bridge.testing.templates import parse_shape, strictness_of_shape
 from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons, translate_full_disk
-from bridge.text import setting, words
+from bridge.text import words
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan
@@ -82,7 +82,7 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Parser) -> 
             thread.join()
             server.close()
 
-        if setting("HSMBRIDGE_REPORT") and protocol.has_client():
+        if report.is_kept and protocol.has_client():
             report.publish()
 
 

@@ -33,7 +33,7 @@ from bridge.testing.run_report import RunReport
 from bridge.testing.servers.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.servers.line_protocol import LineProtocol
 from bridge.testing.servers.other_sources import OtherSources
-from bridge.text import setting, words
+from bridge.text import words
 from bridge.twin.key_files import PASSWORD_VARIABLES
 
 _OPEN_FILES = 65536  # for all HSMs and their clients together
@@ -85,7 +85,7 @@ class _Server:
     def serve(self) -> None:
         """Answer until the input ends. The run of a killed client stays unfinished."""
         self._protocol.serve_until()
-        if setting("HSMBRIDGE_REPORT") and not self._has_just_reported and self._protocol.has_client():
+        if self._report.is_kept and not self._has_just_reported and self._protocol.has_client():
             self._report.publish(self._of_open())
 
     def close(self) -> None:
@@ -114,7 +114,9 @@ class _Server:
             test, *failure = words(rest) or [""]
             return {"text": self._clues.text(test, " ".join(failure), waiting, self._explained)}
         if name == "properties":
-            return _for_java(read_properties(" ".join(words(rest))))
+            properties = read_properties(" ".join(words(rest)))
+            self._report.follow(properties)
+            return _for_java(properties)
         if not name or name.lstrip("'\"").startswith("-"):
             return self._add_hsm(self._parse_options(words(line)))
 
@@ -167,12 +169,9 @@ class _Server:
         return self._verdict(own.test, hsm.fail_on, unjudged)
 
     def _verdict(self, test: str, fail_on: FailOn, sources: Sequence[Counter[Observation]]) -> Answer:
-        failure = Check(test, fail_on, [each.copy for each in sources]).new_failure()
-        if failure is None:
-            return {}
-
-        self._explained.update(failure.names)
-        return failure.as_answer()
+        answer = Check(test, fail_on, [each.copy for each in sources]).answer()
+        self._explained.update(answer.get("names", "").splitlines())
+        return answer
 
     def _judge(self, test: str, fail_on: FailOn, own: HsmRequests, allowed: Collection[HsmRequests]) -> Answer:
         """Judge all that has happened since the last check, with the declarations of the test's own HSM.
@@ -200,6 +199,7 @@ class _Server:
                 hsm.home, hsm.checkpoints, self._parse_faults, self._protocol.call_program, self._clues
             )
             control.declare(hsm.policy.declarations)
+            self._report.follow(hsm.properties)
             self._hsms[hsm.home.name] = _ServedHsm(control, hsm, parts.pop_all())
 
         logins = {"user": hsm.user, "password": hsm.password, "admin_password": hsm.admin_password}

@@ -52,7 +52,7 @@ class Counts(ObservationCounts):
 
     key_counter = counter
 
-    def accepts(self, name):
+    def accepts(self, name, place):
         return name in self.accepted
 
     def of(self, name: str) -> int:

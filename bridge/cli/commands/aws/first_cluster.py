@@ -106,7 +106,7 @@ def make_ready(
                 requested["cluster_id"] = cluster_id
             _require_shape(home, requested, first)
             if properties:
-                declare(home / SERVICE, plan.properties.accepted, plan.properties.expected)
+                declare(home / SERVICE, plan.properties.declarations)
             return
 
         users, saved = _first_users(plan)
@@ -121,7 +121,7 @@ def make_ready(
         finish_cluster(clusters, now, cluster, users, plan, ca)
         with translate_errors(home):
             write_login(homes.folder(cluster) / LOGIN, saved)
-        declare(home / SERVICE, plan.properties.accepted, plan.properties.expected)
+        declare(home / SERVICE, plan.properties.declarations)
         save_first_cluster(records, {"cluster": cluster, "ready": True, "shape": shape})
 
 

@@ -55,18 +55,17 @@ ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-key
 ABOUT_PRIVATE_KEYS = frozenset({"certificate-storage-off", "key-without-certificate"})
 """The notes that come from listing a keystore, and mean nothing to a program that works only with secret keys."""
 
-ABOUT_FAILED_CALLS = frozenset({"missing-service", "unregistered-provider"})
-"""The notes about calls that fail outside the provider, so that their places are in no list of failures."""
+ABOUT_FAILED_CALLS = frozenset(
+    {"login-beside-credentials", "missing-service", "oaep-of-the-jdk", "provider-rule", "unregistered-provider"}
+)
+"""The notes about calls that fail. The report has those calls with the note, and in no list of failures."""
 
 MAY_EXPLAIN_FAILURES = ABOUT_FAILED_CALLS | {
     "certificate-storage-off",
     "data-under-session-key",
     "key-without-certificate",
     "key-without-chain",
-    "login-beside-credentials",
     "null-encoding",
-    "oaep-of-the-jdk",
-    "provider-rule",
 }
 """The notes about what goes wrong here as it does with AWS. A test that fails shows them."""
 

@@ -21,12 +21,13 @@ LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
 
 def remedy_at(rule: FindingRule, places: Sequence[Place], details: Collection[str]) -> str:
     """Return the remedies that work at the places of a finding with these details, each once."""
-    remedies = (_library_remedy(rule, place, details) or _own_remedy(rule, place, details) for place in places)
+    own = {way: _own_remedy(rule, way, details) for way in set(map(way_of, places))}
+    remedies = (_library_remedy(rule, place, details) or own[way_of(place)] for place in places)
     return ". ".join(dict.fromkeys(remedies)) or rule.remedy_for(details)
 
 
-def _own_remedy(rule: FindingRule, place: Place, details: Collection[str]) -> str:
-    remedy = rule.remedy_for(details, way_of(place))
+def _own_remedy(rule: FindingRule, way: Way, details: Collection[str]) -> str:
+    remedy = rule.remedy_for(details, way)
     return f"{remedy} (see {link(rule.manual)})" if rule.manual and remedy == rule.remedy else remedy
 
 

@@ -39,6 +39,7 @@ public final class CommandLauncher {
   /** Starts a command for tests, with pipes for all three streams. It must end with this JVM. */
   public static Process startWithPipes(String... arguments) throws IOException {
     ProcessBuilder builder = builder(Home.find(), arguments);
+    builder.environment().put("HSMBRIDGE_CLASS_PATH", ownCode());
     for (String name : KEY_FILE_PASSWORDS) {
       if (System.getenv(name) != null) {
         builder.environment().put(name, System.getenv(name));
@@ -129,9 +130,6 @@ public final class CommandLauncher {
             .collect(Collectors.joining(File.pathSeparator)));
     environment.put(HOME, home.folder().toString());
 
-    if (System.getenv("HSMBRIDGE_REPORT") != null) {
-      environment.put("HSMBRIDGE_CLASS_PATH", ownCode());
-    }
     if (SystemText.isWindows()) {
       // Otherwise an installed command writes its errors in the system's code page.
       environment.put("PYTHONUTF8", "1");

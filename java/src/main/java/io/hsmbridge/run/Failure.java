@@ -1,11 +1,13 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.caller.Runners;
 import io.hsmbridge.engine.RefusalTexts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Why a test fails.
@@ -14,6 +16,7 @@ import java.util.function.Function;
  * @param names theirs in docs/reference/findings.md
  * @param acceptable those of the names that lose no data, and so may be harmless
  * @param refusals those of the names whose refusal the program has met
+ * @param subjects the narrowest that cover them, such as {@code hkdf@com.example.Keys}
  * @param frames those of the first place at which the program has caused them
  * @param switches for {@code configure-jce} and {@code configure-pkcs11}, what the remedies ask for
  */
@@ -22,6 +25,7 @@ public record Failure(
     List<String> names,
     List<String> acceptable,
     List<String> refusals,
+    List<String> subjects,
     List<StackTraceElement> frames,
     Map<String, String> switches) {
 
@@ -78,11 +82,18 @@ public record Failure(
 
   /** Returns a failure that is no finding. */
   static Failure of(String text) {
-    return new Failure(text, List.of(), List.of(), List.of(), List.of(), Map.of());
+    return new Failure(text, List.of(), List.of(), List.of(), List.of(), List.of(), Map.of());
   }
 
-  /** Returns the failure in the answer to a check. */
+  /**
+   * Returns the failure in the answer to a check. Under a test runner, it also prints the test's
+   * findings and notes: only its output gets into the XML reports of both Surefire and Gradle.
+   */
   static Optional<Failure> in(Map<String, String> answer) {
+    if (answer.containsKey("notes") && Runners.isCalling()) {
+      answer.get("notes").lines().forEach(line -> System.out.println("hsmbridge: " + line));
+    }
+
     List<String> texts = new ArrayList<>();
     if (answer.containsKey("text")) {
       texts.add(answer.get("text"));
@@ -100,6 +111,7 @@ public record Failure(
             answer.getOrDefault("names", "").lines().toList(),
             answer.getOrDefault("acceptable", "").lines().toList(),
             answer.getOrDefault("refusals", "").lines().toList(),
+            answer.getOrDefault("subjects", "").lines().toList(),
             answer.getOrDefault("frames", "").lines().map(Failure::frameIn).toList(),
             TestProperties.named("configure-", answer)));
   }
@@ -145,7 +157,7 @@ public record Failure(
     boolean isRefused = refusals.contains(name);
     if (isRefused && thrown == null) {
       String condition = "you expect this error, as in a probe or a negative test";
-      return Optional.of(advice(condition, forms, each -> each.expect.formatted(name)));
+      return Optional.of(advice(condition, forms, each -> linesOf(each, each.expect, name)));
     }
 
     boolean isLifted =
@@ -156,7 +168,21 @@ public record Failure(
       return Optional.empty();
     }
     return Optional.of(
-        advice("this does no harm in your production", forms, each -> each.accept.formatted(name)));
+        advice(
+            "this does no harm in your production",
+            forms,
+            each -> linesOf(each, each.accept, name)));
+  }
+
+  /** An annotation applies to its test alone. Any other form gets the narrowest scopes. */
+  private String linesOf(Form form, String line, String name) {
+    if (form == Form.ANNOTATIONS) {
+      return line.formatted(name);
+    }
+    return subjects.stream()
+        .filter(subject -> (subject + "@").startsWith(name + "@"))
+        .map(line::formatted)
+        .collect(Collectors.joining("\n  "));
   }
 
   /**

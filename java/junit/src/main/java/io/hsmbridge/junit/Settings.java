@@ -136,7 +136,8 @@ record Settings(
     }
     for (ExpectFinding each : findRepeatableAnnotations(element, ExpectFinding.class)) {
       allExpected.put(each.name(), each.reason());
-      allAccepted.remove(each.name()); // the call must throw here
+      // The call must throw here.
+      allAccepted.keySet().removeIf(subject -> (subject + "@").startsWith(each.name() + "@"));
     }
     return new Settings(mode, test, shape, failOn, allAccepted, allExpected);
   }

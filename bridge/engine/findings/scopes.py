@@ -1,0 +1,46 @@
+"""The subject of a declaration: ``NAME`` for a finding anywhere, or ``NAME@SCOPE`` for one class or package."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+
+from bridge.engine.findings.new_keys import ABOUT_NEW_KEYS
+from bridge.engine.findings.places import Place
+
+SCOPE = re.compile(r"[^\W\d]\w*(?:\.\w+)*")
+"""A package, or a class with its package. A dot also stands before a nested class."""
+
+
+def name_of(subject: str) -> str:
+    """Return the name of the finding."""
+    return subject.partition("@")[0]
+
+
+def subjects_at(name: str, place: Place) -> list[str]:
+    """Return all subjects that cover a finding at a place, the narrowest first.
+
+    A scope covers the team's line and the library's frames, but not the test that has called them.
+    """
+    scopes = set[str]()
+    for frame in filter(None, (place.line_of_team, place.library, place.entry)):
+        parts = frame.type.replace("$", ".").split(".")
+        scopes.update(".".join(parts[: end + 1]) for end in range(len(parts)))
+    return [*(f"{name}@{scope}" for scope in sorted(scopes, key=lambda each: (-each.count("."), each))), name]
+
+
+def narrowest_scope(place: Place) -> str:
+    """Return the class that has made a call: the team's, or on a library's thread the library's; else nothing."""
+    frame = place.own or place.library or place.line_of_team
+    return frame.outer_class if frame and SCOPE.fullmatch(frame.outer_class) else ""
+
+
+def lets_pass(accepted: Collection[str], name: str, place: Place) -> bool:
+    """Return whether the strict mode allows a call.
+
+    The place of a finding about a new key is known only once the key exists. So any scope lets that call pass, and
+    the finding fails the test afterwards if it is in another.
+    """
+    if name in ABOUT_NEW_KEYS and not place:
+        return name in map(name_of, accepted)
+    return any(subject in accepted for subject in subjects_at(name, place))
