@@ -50,6 +50,7 @@ class ForwardingSession(Session, ABC):
     record_refusal = forward(Session.record_refusal)
     record_failure = forward(Session.record_failure)
     record_clue = forward(Session.record_clue)
+    locate_refusal = forward(Session.locate_refusal)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)
     hsms = forward(Session.hsms)

@@ -18,6 +18,7 @@ _BEFORE_LOGIN = (
     "recordRefusal",
     "recordFailure",
     "recordClue",
+    "locateRefusal",
     "noteRequest",
     "checkGeneration",
 )

@@ -14,7 +14,6 @@ from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.clues import ClueKind
 from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.programs import Request
-from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.attributes import long_bytes
@@ -190,7 +189,6 @@ def record_error(session: Session, method: str, error: HsmError) -> None:
         if error.message == _PIN_WITHOUT_USER:
             session.record_clue(ClueKind.PIN_WITHOUT_USER, "", NOWHERE)
         elif error.code not in _ANSWERS and method != "mechanism":
-            parts = (finding_of(error), code, for_c_program(error.message))
-            session.record_clue(ClueKind.MESSAGE, ": ".join(filter(None, parts)), NOWHERE)
+            session.record_clue(ClueKind.MESSAGE, f"{code}: {for_c_program(error.message)}", NOWHERE)
         if error.code is ReturnCode.DEVICE_REMOVED:  # the module ends its connection on this answer
             session.record_failure("PKCS#11", code, NOWHERE)

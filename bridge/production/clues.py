@@ -14,13 +14,14 @@ from bridge.production.place_words import describe_place
 
 
 class Clue(TypedDict):
-    """Equal facts at one place. ``remedy`` is empty if the text has its own."""
+    """Equal facts at one place. ``remedy`` is empty if the text has its own; only a message has a ``finding``."""
 
     kind: str
     text: str
     place: str
     count: int
     remedy: str
+    finding: str
 
 
 class _Words(NamedTuple):
@@ -64,11 +65,11 @@ def clues_of(observations: Mapping[Observation, int]) -> list[Clue]:
 
     clues: list[Clue] = []
     for (detail, place), count in sorted(counts.items()):
-        kind, _, message = detail.partition(" ")
+        about, _, message = detail.partition(" ")
+        kind, _, finding = about.partition(":")
         if words := _WORDS.get(kind):
-            clues.append(
-                {"kind": kind, "text": message or words.text, "place": place, "count": count, "remedy": words.remedy}
-            )
+            text = message or words.text
+            clues.append(Clue(kind=kind, text=text, place=place, count=count, remedy=words.remedy, finding=finding))
     return sorted(clues, key=lambda clue: KINDS.index(clue["kind"]))
 
 

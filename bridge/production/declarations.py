@@ -25,7 +25,7 @@ ACCEPTED = "accepted"
 EXPECTED = "expected"
 REJECTED = "rejected"
 
-VERBS = {ACCEPTED: "accept", EXPECTED: "expect", REJECTED: "reject"}
+VERBS = {ACCEPTED: "accept", REJECTED: "reject", EXPECTED: "expect"}
 """How hsmbridge.properties spells each kind. Of several that cover a finding, the first wins."""
 
 LINE = "line"
@@ -38,7 +38,7 @@ _CONCLUDED = frozenset({TOO_FEW_HSMS, TESTED_ALGORITHM})
 """Nobody observes these findings, so a declaration of one is an observation of its own, with the outcome ACCEPTED."""
 
 _MAX_NAME_LENGTH = 64  # of an unknown finding in a message
-_FILE_NAME = re.compile(r"(?:^|\.)[A-Z]\w*\.(?:java|kt|groovy|scala|class)$")
+_MEMBER_OF_CLASS = re.compile(r"(?:^|\.)[A-Z]\w*\.[a-z]\w*$")  # a method, or the extension of a file
 
 
 class Declarations(NamedTuple):
@@ -76,7 +76,7 @@ class Declarations(NamedTuple):
         return marked
 
     def _by_kind(self) -> dict[str, Reasons]:
-        return {ACCEPTED: self.accepted, EXPECTED: self.expected, REJECTED: self.rejected}
+        return {ACCEPTED: self.accepted, REJECTED: self.rejected, EXPECTED: self.expected}
 
     def _marked(self, observation: Observation) -> Observation:
         if observation.name not in FINDINGS or observation.outcome == ACCEPTED:
@@ -105,7 +105,7 @@ def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
         if not isinstance(reason, str) or not reason.strip():
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
-                f"The finding {subject} is declared without a reason: say why it does no harm, or why it matters.",
+                f"The finding {subject} is accepted or expected without a reason: say why it does no harm.",
             )
         checked[subject] = " ".join(reason.split())
     return checked
@@ -124,10 +124,10 @@ def checked_subject(written: str) -> str:
         return name
 
     scope = scope.removesuffix(".*").replace("$", ".")
-    if not SCOPE.fullmatch(scope) or _FILE_NAME.search(scope):
+    if not SCOPE.fullmatch(scope) or _MEMBER_OF_CLASS.search(scope):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"After {name}@ comes one package or class, as in {name}@com.example.Signer: no file, line or pattern.",
+            f"After {name}@ comes one package or class, as in {name}@com.example.Signer: no method, file or line.",
         )
     return f"{name}@{scope}"
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+import itertools
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from bridge.engine.findings.clues import ClueKind
-from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS
 from bridge.production.blind_spots import FailedCall, is_of_pkcs11
 from bridge.production.clues import Clue
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
@@ -15,7 +15,7 @@ from bridge.production.report import Report
 
 _MAX_MESSAGES = 3  # of one failed call or finding
 
-_PIN_ERROR = "CKR_PIN_INCORRECT"
+_Key = tuple[str, ...]
 
 
 class Failure(NamedTuple):
@@ -34,57 +34,55 @@ class Errors:
     """
 
     def __init__(self, report: Report) -> None:
-        findings = [each for section in (*SECTIONS, *SETTLED_SECTIONS) for each in report[section]]
-        erring = [each for each in findings if each["refusals"] or each["row"] in ABOUT_FAILED_CALLS]
-        self._at_place = {place: _key_of(each) for each in reversed(erring) for place in each["places"]}
-        self._by_name = {each["row"]: _key_of(each) for each in reversed(erring)}
-        self._messages = defaultdict[object, dict[str, None]](dict)
+        # A finding may be in several sections. Its place tells which, and else the gravest gets the message.
+        self._findings: dict[tuple[str, str], _Key] = {}
+        for finding in (each for section in (*SECTIONS, *SETTLED_SECTIONS) for each in report[section]):
+            for place in ("", *finding["places"]):
+                self._findings.setdefault((finding["row"], place), _key_of(finding))
 
-        self._of_notes = {place for each in erring if each["row"] in ABOUT_FAILED_CALLS for place in each["places"]}
-        calls: list[FailedCall] = [
-            each for each in report["blind-spots"]["failures"] if each["place"] not in self._of_notes
-        ]
+        explained = Counter[_Key]()
+        for clue in filter(self._finding_of, report["clues"]):
+            explained[clue["place"], *clue["text"].split(": ", 2)[:2]] += clue["count"]
+        calls = [each for each in report["blind-spots"]["failures"] if each["count"] > explained[_key_of_call(each)]]
         self._calls = set(map(_key_of_call, calls))
-        self._at_place |= {each["place"]: _key_of_call(each) for each in reversed(calls) if each["place"]}
+        self._call_at = {each["place"]: _key_of_call(each) for each in reversed(calls) if each["place"]}
 
-        self.clues: list[Clue] = [clue for clue in report["clues"] if not self._assign(clue)]
+        self._messages = defaultdict[_Key, dict[str, None]](dict)
+        self.clues: list[Clue] = []
+        for clue in report["clues"]:
+            if about := self._subject_of(clue):
+                key, text = about
+                self._messages[key][text] = None
+            else:
+                self.clues.append(clue)
         self.failures = [Failure(each, self._first_messages(_key_of_call(each))) for each in calls]
 
     def messages_of(self, finding: Finding) -> list[str]:
         """Return the first few things that the HSM has said about a finding's calls."""
         return self._first_messages(_key_of(finding))
 
-    def _first_messages(self, key: object) -> list[str]:
-        return [message for message, _ in zip(self._messages.get(key, ()), range(_MAX_MESSAGES), strict=False)]
+    def _first_messages(self, key: _Key) -> list[str]:
+        return list(itertools.islice(self._messages.get(key, ()), _MAX_MESSAGES))
 
-    def _assign(self, clue: Clue) -> bool:
-        """Add a clue to what it is about, and return whether there is such a thing."""
-        for key, text in self._candidates(clue):
-            if key is not None:
-                self._messages[key][text] = None
-                return True
-        return False
+    def _finding_of(self, clue: Clue) -> _Key | None:
+        return self._findings.get((clue["finding"], clue["place"])) or self._findings.get((clue["finding"], ""))
 
-    def _candidates(self, clue: Clue) -> list[tuple[object, str]]:
-        """Return what a clue may be about, the best first, each with what is left to say there."""
-        at_place = (self._at_place.get(clue["place"]), describe_clue(clue))
-        if clue["kind"] == ClueKind.PIN_WITHOUT_USER:
-            return [(self._call("", "", _PIN_ERROR), describe_clue(clue))]
-        if clue["kind"] != ClueKind.MESSAGE:
-            return [] if clue["place"] in self._of_notes else [at_place]  # a note has few lines
+    def _subject_of(self, clue: Clue) -> tuple[_Key, str] | None:
+        """Return the finding or the call that a clue is about, and what is left to say there."""
+        if finding := self._finding_of(clue):
+            return finding, clue["text"]
 
-        # A message of Java begins with its call and exception, and one of PKCS#11 with any finding and its code.
-        first, _, rest = clue["text"].partition(": ")
-        second, _, message = rest.partition(": ")
-        return [
-            (self._call(clue["place"], first, second), message),
-            (self._call("", "", first), rest),
-            (self._by_name.get(first), rest),
-            at_place,
-        ]
-
-    def _call(self, *key: str) -> object:
-        return key if key in self._calls else None
+        candidates: list[tuple[_Key, str]]
+        if clue["kind"] == ClueKind.MESSAGE:
+            # A message of Java begins with its call and its exception, and one of PKCS#11 with its return code.
+            first, _, rest = clue["text"].partition(": ")
+            second, _, message = rest.partition(": ")
+            candidates = [((clue["place"], first, second), message), ((first,), rest)]
+        elif clue["kind"] == ClueKind.PIN_WITHOUT_USER:
+            candidates = [(("CKR_PIN_INCORRECT",), describe_clue(clue))]
+        else:
+            candidates = [(self._call_at.get(clue["place"], ()), describe_clue(clue))]
+        return next((each for each in candidates if each[0] in self._calls), None)
 
 
 def describe_clue(clue: Clue) -> str:
@@ -92,10 +90,10 @@ def describe_clue(clue: Clue) -> str:
     return f"{clue['text']} {clue['remedy']}." if clue["remedy"] else clue["text"]
 
 
-def _key_of(finding: Finding) -> tuple[str, ...]:
+def _key_of(finding: Finding) -> _Key:
     return (finding["row"], finding["section"], finding["verdict"], finding.get("reason", ""))
 
 
-def _key_of_call(call: FailedCall) -> tuple[str, ...]:
+def _key_of_call(call: FailedCall) -> _Key:
     """The module of PKCS#11 reports a call, and the engine its message, so only the return code joins them."""
-    return ("", "", call["error"]) if is_of_pkcs11(call["call"]) else (call["place"], call["call"], call["error"])
+    return (call["error"],) if is_of_pkcs11(call["call"]) else (call["place"], call["call"], call["error"])

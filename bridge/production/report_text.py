@@ -113,7 +113,7 @@ class _Text:
         blocks = [block for block in map(list, self._blocks()) if block]
 
         yield f"hsmbridge: {words.headline(self.report)}"
-        yield from (f"  {self.spelling.reword(remark)}" for remark in words.remarks(self.report))
+        yield from (f"  {remark}" for remark in words.remarks(self.report))
 
         if verdict == "passes":
             yield from self._summary()

@@ -57,11 +57,11 @@ FAILURES = "Operations that failed"
 CLUES = "What else the HSM saw"
 BLIND_SPOTS = "This run has not shown"
 DEPRECATED = "Deprecated at AWS"
-UNUSED_LINES = "Lines of hsmbridge.properties that accepted nothing in this run"
+UNUSED_LINES = "Lines of hsmbridge.properties that accepted nothing in these tests"
 
 LOST_PLACES = (
-    "hsmbridge had no room for more places, so some are missing. To see them, mend those that it shows, "
-    "run `hsmbridge report --clear`, and test again."
+    "hsmbridge had no room for more places, so some are missing, and no scope covers those. "
+    "Split a large test, or clear the report of a home."
 )
 
 _EVIDENCE = {

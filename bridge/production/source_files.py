@@ -16,7 +16,7 @@ from bridge.engine.findings.places import Frame, Place, class_of_test
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 _OF_THE_JVM = (".java", ".kt", ".groovy", ".scala")
-_PROJECT_FILES = ("pom.xml", "build.gradle", "build.gradle.kts", "pyproject.toml", "README.md")
+_BUILD_FILES = ("pom.xml", "build.gradle", "build.gradle.kts", "pyproject.toml")
 _OUTPUT_FOLDERS = frozenset({"target", "build", "out"})
 _MAX_FOLDERS = 100_000  # outside a repository, the current folder may be a whole disk
 
@@ -44,10 +44,12 @@ class SourceFiles:
     def __init__(self, folder: Path) -> None:
         self._root = next((each for each in (folder, *folder.parents) if os.path.exists(each / ".git")), folder)
         self._folder = folder
+        self._by_package: dict[str, dict[str, list[Path]]] = {}  # for the name of a file
+        self._build_files: dict[Path, Path] = {}
         self._outlines: dict[Path, _Outline] = {}
 
     def position_of(self, place: Place, module: str = "") -> Position:
-        """Return the team's line, or else that of its test, or else the beginning of the project's own file.
+        """Return the team's line, or else that of its test, or else the beginning of the nearest build file.
 
         Args:
             module: the folder in which the tests ran. It decides between files of the same name and package.
@@ -61,18 +63,24 @@ class SourceFiles:
         files, names = self._files_of_test(place.test)
         if file := self._nearest(files, near):
             return self._position(file, self._line_of(file, names))
-        return Position(next((name for name in _PROJECT_FILES if os.path.isfile(self._root / name)), "."), 1)
+        if near not in self._build_files:
+            files = [file for name in _BUILD_FILES for file in self._by_name.get(name, [])]
+            self._build_files[near] = self._nearest(files, near) or self._root / "hsmbridge.properties"
+        return self._position(self._build_files[near], 1)
 
     def _position(self, file: Path, line: int) -> Position:
         return Position(file.relative_to(self._root).as_posix(), line)
 
     def _files_of(self, frame: Frame) -> list[Path]:
         """A place of an earlier release may lack the class."""
-        return self._by_package(frame.file, frame.type) if frame.type else self._by_name.get(frame.file, [])
+        return self._in_package(frame.file, frame.type) if frame.type else self._by_name.get(frame.file, [])
 
-    def _by_package(self, name: str, class_name: str) -> list[Path]:
-        package = class_name.rpartition(".")[0]
-        return [file for file in self._by_name.get(name, []) if self._outline(file).package == package]
+    def _in_package(self, name: str, class_name: str) -> list[Path]:
+        if name not in self._by_package:
+            self._by_package[name] = defaultdict(list)
+            for file in self._by_name.get(name, []):
+                self._by_package[name][self._outline(file).package].append(file)
+        return self._by_package[name].get(class_name.rpartition(".")[0], [])
 
     def _files_of_test(self, test: str) -> tuple[list[Path], list[str]]:
         """Return the files that may have a test of pytest or of Java, and the names that lead to it there."""
@@ -83,7 +91,7 @@ class SourceFiles:
 
         outer = class_of_test(test)
         simple = outer.rpartition(".")[2]
-        files = [file for suffix in _OF_THE_JVM for file in self._by_package(simple + suffix, outer)]
+        files = [file for suffix in _OF_THE_JVM for file in self._in_package(simple + suffix, outer)]
         return files, [simple, *re.findall(r"\w+", test.removeprefix(outer).partition(" ")[0])]
 
     def _line_of(self, file: Path, names: Iterable[str]) -> int:
@@ -120,7 +128,7 @@ class SourceFiles:
         files = defaultdict[str, list[Path]](list)
         for folder, names in itertools.islice(self._own_folders(), _MAX_FOLDERS):
             for name in names:
-                if name.endswith((*_OF_THE_JVM, ".py")):
+                if name.endswith((*_OF_THE_JVM, ".py")) or name in _BUILD_FILES:
                     files[name].append(folder / name)
         return files
 

@@ -10,8 +10,6 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine.errors import HsmError
-from bridge.engine.findings.places import Frame, Place
-from bridge.engine.findings.scopes import subjects_at
 from bridge.engine.model.profiles import mode_of
 from bridge.manual import link
 from bridge.production.declarations import REJECTED, VERBS, checked_reasons
@@ -23,7 +21,6 @@ from bridge.system.working_directory import working_directory
 from bridge.text import absolute_path, strip_bom_and_newline
 
 _MAX_KEY_LENGTH = 64  # of a misspelt key
-_WITH_SCOPE = "accept.ecdsa-p1363@com.example.Demo = Only the demo uses it"
 _WHERE_A_LABEL_ENDS = "If the label has a colon or a blank, write ` = ` after it."
 
 
@@ -84,9 +81,8 @@ def parse_properties(file: Path, content: bytes) -> Properties:
 
     properties = Properties(**values)
     _require_consistent(properties)
-    for (field, subject), line in seen.items():
-        if field == REJECTED:
-            _require_effect(properties, subject, line)
+    for name in properties.rejected.keys() & properties.accepted.keys():
+        raise seen[REJECTED, name].error(f"Another line accepts {name} everywhere. Give that a scope, or delete one.")
     return properties
 
 
@@ -94,16 +90,10 @@ def _with_scope_in_key(line: Line) -> Line:
     """Java's format ends a key at a blank or a colon. The rest of a scope would then be a part of the reason."""
     text = re.sub(r"^([^\s=:@]+)\s*@\s*", r"\1@", line.text)
     if re.match(r"[^\s=:@]+@", text) and not re.match(r"[^\s=:]+\s*(=|:\s)", text):
-        raise line.error("After the @ comes one package or class, without a line number, and then `=`.", _WITH_SCOPE)
+        raise line.error(
+            "After the @ comes one package or class, without a line number, and then `=`.", SETTINGS["accepted"].example
+        )
     return replace(line, text=text)
-
-
-def _require_effect(properties: Properties, rejected: str, line: Line) -> None:
-    """Refuse to reject what another line accepts or expects as a whole."""
-    name, _, scope = rejected.partition("@")
-    for subject in subjects_at(name, Place(Frame(scope.removesuffix(".*"), ""))):
-        if subject in properties.accepted or subject in properties.expected:
-            raise line.error(f"Another line accepts or expects {subject}, and wins. Narrow it, or delete one of them.")
 
 
 def _add_line(values: dict[str, Any], field: str, line: Line) -> Entry:

@@ -21,7 +21,7 @@ from bridge.properties.places import NamedPath, find_import, find_twin
 from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
-from bridge.text import TRUE_WORDS, absolute_path
+from bridge.text import FALSE_WORDS, TRUE_WORDS, absolute_path
 
 _NO_PATH = re.compile(r"(?i)[$=]|%\w+%|^(classpath|file):|/$|^(false|no|off)$")
 
@@ -152,6 +152,14 @@ def _reason(entry: Entry) -> str:
     return entry.value
 
 
+def _rejection(entry: Entry) -> str:
+    if "@" in entry.name:
+        raise Mistake("A finding is rejected everywhere, also where it has no class. Accept it where it does no harm.")
+    if entry.value.lower() in ("", *FALSE_WORDS):
+        raise Mistake("The value says why the finding matters. To stop rejecting the finding, delete this line.")
+    return _reason(entry)
+
+
 def _store_password(entry: Entry) -> str:
     if not (entry.value.isascii() and entry.value.isprintable()):
         raise Mistake("The password must have ASCII characters only, or JDK 17 cannot open the file.")
@@ -269,14 +277,14 @@ class Properties:
     sunpkcs11_config: Annotated[NamedPath | None, _machine_file("sunpkcs11-config", "target/pkcs11.cfg")] = None
     accepted: Annotated[
         Mapping[str, str],
-        Setting("accept.NAME", _reason, "accept.ecdsa-p1363 = Only the demo uses it", needs_files=False),
+        Setting("accept.NAME", _reason, "accept.ecdsa-p1363@com.example.Demo = Only a demo", needs_files=False),
     ] = field(default_factory=dict)
     expected: Annotated[
         Mapping[str, str], Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", needs_files=False)
     ] = field(default_factory=dict)
     rejected: Annotated[
         Mapping[str, str],
-        Setting("reject.NAME", _reason, "reject.label-in-use = We find keys by their label", needs_files=False),
+        Setting("reject.NAME", _rejection, "reject.label-in-use = We find keys by their label", needs_files=False),
     ] = field(default_factory=dict)
     report_folder: Annotated[
         NamedPath | None, Setting("report-folder", _folder, "report-folder = target/hsmbridge", needs_files=False)

@@ -61,11 +61,16 @@ class Failure:
                 lines.append(f"{condition}: {declaration(verb, self._subjects(names) if is_narrow else names)}")
         return lines
 
-    def lines_for_file(self) -> list[str]:
-        """Return the narrowest lines of hsmbridge.properties, for the findings that name a class."""
+    def lines_for_file(self, error: str) -> list[str]:
+        """Return the narrowest lines of hsmbridge.properties, for the findings that name a class.
+
+        Args:
+            error: what has ended the test. If that is the strict mode's refusal, expecting it would not help.
+        """
         scoped = [each["row"] for each in self.findings if each["scopes"] and each["row"] in self._acceptable()]
+        caught = [name for name in self.refusals if f"({name}, " not in error]
         return [
-            f"{'expect' if name_of(subject) in self.refusals else 'accept'}.{subject} = REASON"
+            f"{'expect' if name_of(subject) in caught else 'accept'}.{subject} = REASON"
             for subject in self._subjects(scoped)
         ]
 

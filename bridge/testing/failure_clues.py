@@ -20,8 +20,6 @@ from bridge.production.report_words import use_sentence
 from bridge.quoting import printable
 
 _HEADING = "What the HSM saw. It may or may not be the cause of this failure."
-_MAKING_KEYS = ("generate", "import", "unwrap")
-
 _MAX_OF_TEST = 6
 _MAX_EARLIER = 3
 _MAX_PLACES = 3
@@ -61,14 +59,12 @@ class ClueLog:
     def __init__(self) -> None:
         self._test = ""
         self._of_test = Counter[Observation]()
-        self._has_made_keys = False
         self._earlier = Recent[Place, Counter[Observation]]()
         self._of_removed: _ByPlace = {}
 
     def add(self, test: str, observations: Mapping[Observation, int]) -> None:
         """Add what a check of a test or a class has taken."""
         self._begin(test)
-        self._has_made_keys |= any(each.name in _MAKING_KEYS for each in observations)
         for telling in telling_by_place(observations).values():
             self._of_test.update(telling)
 
@@ -76,12 +72,26 @@ class ClueLog:
         """Add what no check has taken from an HSM that is gone, as one is that a test has closed on its way out."""
         self._of_removed = telling_by_place(observations)
 
-    def text(self, test: str, failure: str, waiting: Mapping[Observation, int], explained: Collection[str]) -> str:
-        """Describe what a failed test and the start-up code have done; no check has taken the ``waiting`` ones yet."""
+    def text(
+        self,
+        test: str,
+        failure: str,
+        waiting: Mapping[Observation, int],
+        explained: Collection[str],
+        *,
+        is_assertion: bool = False,
+    ) -> str:
+        """Describe what a failed test and the start-up code have done; no check has taken the ``waiting`` ones yet.
+
+        Start-up code often looks for a key before it creates it. A key that it has really missed is null, which ends
+        in an exception. So a failed assertion does not get that clue.
+        """
         self._begin(test)
         own = {place: each for place, each in self._of_removed.items() if _is_called_by(test, place)}
         own |= telling_by_place(self._of_test + Counter(waiting))
         earlier = {place: each for place, each in reversed(self._earlier.items()) if place not in own}
+        if is_assertion:
+            earlier = {place: _without_lookups(each) for place, each in earlier.items()}
         return _text(failure, own, earlier, explained)
 
     def _begin(self, test: str) -> None:
@@ -90,19 +100,19 @@ class ClueLog:
             return
 
         for place, observations in telling_by_place(self._of_test).items():
-            if self._has_made_keys:
-                # Start-up code that creates keys first looks whether they exist.
-                observations.pop(Observation(CLUE, ClueKind.NO_KEY, place), None)
             if place in self._earlier or not _is_called_by(self._test, place):
                 self._earlier.keep(place, self._earlier.get(place, Counter()) + observations)
 
         file = _file_of(self._test)
         if file and file != _file_of(test):
-            for place in [each for each in self._earlier if _has_file(each, file) or not each.line_of_team]:
+            for place in [each for each in self._earlier if _has_file(each, file) or not (each.key_origin or each).own]:
                 del self._earlier[place]
         self._test = test
         self._of_test = Counter()
-        self._has_made_keys = False
+
+
+def _without_lookups(observations: Counter[Observation]) -> Counter[Observation]:
+    return Counter({each: n for each, n in observations.items() if (each.name, each.detail) != (CLUE, ClueKind.NO_KEY)})
 
 
 def _file_of(test: str) -> str:

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine.errors import HsmError
+from bridge.engine.findings.clues import CLUE
 from bridge.engine.findings.observations import FAILED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.locate.runs import named_run
@@ -40,7 +41,7 @@ STOPPED_PYTEST = "a pytest that has not run all tests"
 IN_TESTS = Spelling(verbose=f"{VERBOSE}=true", rate="HSMBRIDGE_RATE")
 
 _CHOSEN_BY_FIXTURES = frozenset({"test-login", "no-configuration"})
-_PLACED_IN_TESTS = {*FINDINGS, FAILED} - {"other-system", "other-jdk"}
+_PLACED_IN_TESTS = {*FINDINGS, FAILED, CLUE} - {"other-system", "other-jdk"}
 _MAX_RATE_DIGITS = 19
 _COMPILED = ("target/classes", "target/test-classes", "build/classes/*/main", "build/classes/*/test")
 
@@ -51,7 +52,7 @@ def observations_in(home: Path, *, take: bool = False) -> Counter[Observation]:
 
 
 def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Observation]:
-    """Add a test to the places of findings and failures without a line, and leave out what the fixtures choose."""
+    """Add a test to the places of findings, failures and clues that have no line. Leave out what fixtures choose."""
     placed = Counter[Observation]()
     for each, count in observations.items():
         if each.name in _PLACED_IN_TESTS and not (each.place.frames or each.place.test):

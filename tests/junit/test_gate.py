@@ -13,6 +13,8 @@ FILE = """
 user.orders = test-password
 accept.ecdsa-p1363@App = Only for browsers
 accept.software-key-in-init@App = A constant of the protocol
+accept.ecdh-plain-key@Gate.Ecdh = An old partner
+expect.ecdh-plain-key@Gate.Scoped = A negative test
 accept.hkdf@com.example = Long gone
 reject.label-in-use = We find keys by their label
 report-folder = target/reports
@@ -34,7 +36,9 @@ def run(junit):
 @ONE_RELEASE
 def test_only_the_accepted_class_passes(run):
     assert run.marks("Gate$Scoped.") == {
+        "agreesInTheAcceptedClass": ".",
         "hasANote": ".",
+        "isRefusedInAnotherClass": ".",
         "reusesALabel": "F",
         "signsInAnotherClass": "F",
         "signsInTheAcceptedClass": ".",

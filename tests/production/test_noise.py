@@ -5,14 +5,19 @@ from contextlib import closing
 
 import pytest
 
+from bridge.cluster import Cluster
 from bridge.engine.findings.clues import CLUE, ClueKind
 from bridge.engine.findings.observations import FAILED, Observation, Outcome
 from bridge.engine.findings.places import ANY_FUNCTION, Frame, Place
+from bridge.production.collection import collect
 from bridge.production.report import report_of
+from bridge.production.report_errors import Errors
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_text import lines
 from bridge.store.home.stored_counts import StoredCounts, read_uses, take_uses
 from bridge.testing.failure_clues import ClueLog
+from bridge.testing.run_report import of_test
+from support.users import log_in
 
 SIGNED = Observation("sign", "RSA 2048")
 
@@ -37,15 +42,19 @@ CALL = Observation(FAILED, "Mac.init: Oops", line(1))
 MESSAGE = Observation(CLUE, "message Mac.init: Oops: The HSM's words.", line(1))
 
 
+def message_of(finding):
+    return MESSAGE._replace(detail=MESSAGE.detail.replace("message", f"message:{finding}"))
+
+
 @pytest.mark.parametrize("verbose", [False, True])
 @pytest.mark.parametrize(
     "error",
     [
-        [Observation("key-usage", "", line(1), Outcome.REFUSED), CALL, MESSAGE],
-        [Observation("provider-rule", "", line(1)), CALL, MESSAGE],
+        [Observation("key-usage", "", line(1), Outcome.REFUSED), CALL, message_of("key-usage")],
+        [Observation("provider-rule", "", line(1)), CALL, message_of("provider-rule")],
         [
             Observation("key-usage", "", Place(function=ANY_FUNCTION), Outcome.REFUSED),
-            Observation(CLUE, "message key-usage: CKR_KEY_FUNCTION_NOT_PERMITTED: The HSM's words."),
+            Observation(CLUE, "message:key-usage CKR_KEY_FUNCTION_NOT_PERMITTED: The HSM's words."),
         ],
     ],
     ids=["refusal", "note", "PKCS#11"],
@@ -55,6 +64,31 @@ def test_an_error_stands_only_with_its_finding(error, verbose):
         assert text.count("The HSM's words.") == 1
         assert "Operations that failed" not in text
         assert "What else the HSM saw" not in text
+
+
+def test_each_message_of_a_tool_stands_with_its_own_finding(home):
+    keytool = Place(program="keytool")
+    with closing(Cluster(home)) as cluster:
+        session = log_in(cluster, "alice")
+        for name in ("keytool-ec", "unsupported-key", ""):
+            if name:
+                session.record_refusal(name, "", keytool, None)
+            session.record_failure("KeyStore.store", "Oops", keytool)
+            session.record_clue(ClueKind.MESSAGE, f"KeyStore.store: Oops: About {name}.", keytool)
+    report = report_of(collect(home))
+    errors = Errors(report)
+
+    assert [errors.messages_of(each) for each in report["refused"]] == [
+        ["KeyStore.store: Oops: About keytool-ec."],
+        ["KeyStore.store: Oops: About unsupported-key."],
+    ]
+    assert ([each.messages for each in errors.failures], errors.clues) == ([["About ."]], [])
+
+
+def test_a_call_from_python_keeps_its_message_when_it_gets_its_test():
+    observations = of_test("test_a.py::test_b", {each._replace(place=Place()): 1 for each in (CALL, MESSAGE)})
+
+    assert Errors(report_of(observations)).clues == []
 
 
 def test_a_clue_stands_with_the_call_that_has_failed_at_its_place():
@@ -81,9 +115,9 @@ def test_a_full_report_says_so_and_a_refusal_still_gets_its_line(tmp_path):
     assert not report_of(read_uses(tmp_path))["lost-places"]
 
 
-@pytest.mark.parametrize(("then", "is_clue"), [("generate", False), ("sign", True)])
-def test_start_up_code_that_creates_a_missing_key_leaves_no_clue(then, is_clue):
+@pytest.mark.parametrize("is_assertion", [False, True])
+def test_only_an_exception_gets_the_lookups_of_the_start_up_code(is_assertion):
     log = ClueLog()
-    log.add("shop.AppTest", {Observation(CLUE, ClueKind.NO_KEY, line(1)): 1, Observation(then): 1})
+    log.add("shop.AppTest", {Observation(CLUE, ClueKind.NO_KEY, line(1)): 1})
 
-    assert ("not found" in log.text("shop.AppTest.adds", "", {}, ())) is is_clue
+    assert ("not found" in log.text("shop.AppTest.adds", "", {}, (), is_assertion=is_assertion)) is not is_assertion

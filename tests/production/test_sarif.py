@@ -30,6 +30,7 @@ LIBRARY = Frame("org.acme.Signer", "sign", "Signer.java", 80)
 
 FILES = {
     "pom.xml": "",
+    "a/pom.xml": "",
     SIGNER: "/* package other; */\npackage shop;\n",
     SIGNER_TEST: "package shop;\r\n\r\nclass SignerTest {\r\n  @Test\r\n  void signs() {}\r\n}\r\n",
     "a/src/main/java/bank/Signer.java": "package bank;\n",
@@ -174,5 +175,10 @@ def steps_of_all_formats(findings, repository):
     return steps
 
 
-def test_ten_times_the_findings_take_at_most_ten_times_the_work(repository):
-    assert steps_of_all_formats(300, repository) <= 10 * steps_of_all_formats(30, repository)
+def test_ten_times_the_findings_take_at_most_ten_times_the_work(tmp_path):
+    for number in range(300):
+        for folder in ("large", "small")[: 1 + (number < 30)]:
+            (tmp_path / folder / str(number)).mkdir(parents=True)
+            (tmp_path / folder / str(number) / "Signer.java").write_text(f"package shop.p{number};")
+
+    assert steps_of_all_formats(300, tmp_path / "large") <= 10 * steps_of_all_formats(30, tmp_path / "small")

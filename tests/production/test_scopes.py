@@ -10,7 +10,6 @@ from bridge.engine import HsmError, SessionRules
 from bridge.engine.findings.fallbacks import GET_SERVICE, Work
 from bridge.engine.findings.observations import Observation, Outcome
 from bridge.engine.findings.places import ANY_FUNCTION, NOWHERE, Frame, Place
-from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.collection import collect
 from bridge.production.declarations import Declarations
@@ -23,7 +22,6 @@ from bridge.production.report_text import lines
 from bridge.properties.reading import parse_properties
 from bridge.testing.checks import Check
 from support.docs.pages import block
-from support.engine.samples import new_aes
 from support.users import log_in
 
 SIGNED = {Observation("sign", "RSA 2048"): 1}
@@ -94,12 +92,14 @@ def test_a_reason_may_begin_with_an_at_sign():
     [
         *(
             (f"accept.hkdf@{scope} = Once", "one package or class")
-            for scope in ("", "Start.java", "shop.Start:12", "shop.Start#run", "shop.*Test", "a.B, a.C", "org.acme:jwt")
+            for scope in ("", "Start.java", "shop.Start:12", "shop.Start.run", "shop.*Test", "a.B, a.C", "org.acme:jwt")
         ),
         ("accept.hkdf.shop.Start = Once", "write hkdf@com.example.Signer"),
         ("reject.label-in-us = Never", "Did you mean label-in-use?"),
-        ("reject.label-in-use =", "without a reason"),
-        ("reject.label-in-use@shop.Start = Never\naccept.label-in-use@shop = Fine", "line 1: Another line accepts"),
+        ("reject.label-in-use =", "why the finding matters"),
+        ("reject.label-in-use = false", "delete this line"),
+        ("reject.label-in-use@shop = Never", "rejected everywhere"),
+        ("reject.label-in-use = Never\naccept.label-in-use = Fine", "line 1: Another line accepts"),
     ],
 )
 def test_a_wrong_line_is_refused(text, cause):
@@ -129,7 +129,9 @@ def test_the_manuals_lines_do_what_it_says():
 
 @pytest.mark.parametrize(("level", "fails"), [(FailOn.MAY_FAIL, True), (FailOn.FAILS, True), (FailOn.NEVER, False)])
 def test_a_rejected_note_fails_a_test(level, fails):
-    observations = declared("reject.label-in-use = Never").applied_to({Observation("label-in-use"): 1})
+    observations = declared("reject.label-in-use = Never\nexpect.label-in-use = Perhaps").applied_to(
+        {Observation("label-in-use"): 1}
+    )
 
     assert bool(judge(observations).failing(level)) is fails
 
@@ -150,7 +152,7 @@ def test_a_line_that_one_test_has_used_is_not_named_and_survives_the_file():
         ([at("shop.A"), at("shop.B$C")], ["hkdf@shop.A", "hkdf@shop.B"]),
         ([at(f"shop.Signer{number}") for number in range(6)], ["hkdf@shop"]),
         ([Place(library=frame("org.acme.Jwt"), key_origin=at("shop.Keys"))], ["hkdf@org.acme.Jwt"]),
-        ([Place(key_origin=at("shop.Keys"))], ["hkdf@shop.Keys"]),
+        ([Place(key_origin=at("shop.Keys"))], ["hkdf"]),
         ([at("shop.A"), Place(function=ANY_FUNCTION)], ["hkdf"]),
     ],
 )
@@ -185,12 +187,23 @@ def test_a_line_that_only_lets_a_program_see_an_algorithm_is_used(home, strict):
     assert report_of(collect(home))["unused-lines"] == []
 
 
-@pytest.mark.parametrize(("name", "verdict"), [("shop.Demo", "passes"), ("shop.Orders", "fails")])
-def test_a_finding_about_a_new_key_is_judged_by_the_place_that_follows(home, strict, name, verdict):
+def test_a_call_for_a_new_key_is_repeated_once_if_its_place_is_accepted(home, strict):
     declare(home, declared("accept.ecdh-plain-key@shop.Demo = A demo"))
-    key = new_aes(strict)
 
+    with pytest.raises(HsmError):
+        strict.record_finding("ecdh-plain-key")
+    assert strict.locate_refusal(at("shop.Demo"))
     strict.record_finding("ecdh-plain-key")
-    strict.note_request(Request.SESSION_KEY, key, 0, at(name))
+    assert report_of(collect(home))["refused"] == []
 
-    assert report_of(collect(home))["verdict"] == verdict
+    with pytest.raises(HsmError):
+        strict.record_finding("ecdh-plain-key")
+    assert not strict.locate_refusal(at("shop.Orders"))
+    assert [each["scopes"] for each in report_of(collect(home))["refused"]] == [["shop.Orders"]]
+
+
+def test_a_finding_about_a_new_key_gets_its_place_also_if_the_call_then_fails(home, strict):
+    strict.record_finding("not-sensitive")
+    strict.locate_refusal(at("shop.Demo"))
+
+    assert [each["scopes"] for each in report_of(collect(home))["may-be-refused"]] == [["shop.Demo"]]

@@ -20,7 +20,7 @@ SIGNATURES = _by_method(
         "": "info logout close revision strictness",
         "integer": "attributes destroy export random",
         "string": "labels publicLabels",
-        "template": "importKey importForUse find",
+        "template": "importKey importForUse find locateRefusal",
         "string bytes": "login",
         "string optional": "generateToken tokenInfo",
         "string string template": "recordClue recordFailure recordFinding",
@@ -97,11 +97,12 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
     peer.call("generateToken", "registration", None)
     wrapped = peer.call("wrap", aes, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, None, aes)
     return {name: () for name, types in SIGNATURES.items() if not types} | {
-        "recordFinding": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", {"own": ["Test", "main", "Test.java", 1]}),
+        "recordFinding": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", {"program": "keytool"}),
+        "locateRefusal": ({},),
         "recordClue": ("message", "C_Sign: The key is gone.", {}),
         "recordFailure": ("C_Sign", "CKR_DATA_INVALID", {}),
         "recordRefusal": ("key-usage", "", {}, {"operation": "sign", "key": 1, "data": 0}),
-        "noteRequest": ("search", 1, 1, {"own": ["Test", "main", "Test.java", 1]}),
+        "noteRequest": ("search", 1, 1, {"program": "keytool"}),
         "login": ("alice", b"alice-password"),
         "generateKey": (M.AES_KEY_GEN, AES),
         "generateKeyPair": (M.EC_KEY_PAIR_GEN, PAIR, {"LABEL": "private"}),

@@ -23,7 +23,7 @@ FREE = {"info", "login", "close", "loginAs", "mfaToken"}  # needed to log in
 # AWS's command line has these before login too.
 PUBLIC = {"users", "quorumValues", "timeouts", "hsmInfo", "settings", "trustAnchors", "mtlsEnforcement", "activate"}
 PUBLIC |= {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers", "strictness"}
-PUBLIC |= {"tokenSerial", "recordClue"}
+PUBLIC |= {"tokenSerial", "recordClue", "locateRefusal"}
 PUBLIC |= {"recordFinding", "noteRequest", "recordRefusal", "recordFailure", "partialAnchors"}
 BY_ADMIN = {"createUser", "deleteUser", "setQuorumValue", "setTimeouts", "configure", "registerTrustAnchor"}
 BY_ADMIN |= {"deregisterTrustAnchor", "setMtlsEnforcement", "extractMaskedUser", "insertMaskedUser"}

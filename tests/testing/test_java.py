@@ -254,8 +254,8 @@ def test_closing_cleans_up_and_then_throws_the_findings_that_the_options_leave(m
 
     printed = reports_of(java(machine, f"{jar_path()}:{classes}", "Closing", str(file)))
 
-    assert re.fullmatch(r'(?s)refused\n.*"--expect", "ecdsa-p1363=REASON"\nclean', printed["refused"])
-    assert re.fullmatch(r'(?s)allowed\n.*"--accept", "ecdsa-p1363=REASON"\nclean', printed["lenient"])
+    assert re.fullmatch(r'(?s)refused\n.*"--expect", "ecdsa-p1363@Closing=REASON"\nclean', printed["refused"])
+    assert re.fullmatch(r'(?s)allowed\n.*"--accept", "ecdsa-p1363@Closing=REASON"\nclean', printed["lenient"])
     assert re.fullmatch(r"(?s).*\(gcm-iv-not-read\).*\nclean", printed["lost"])
     assert printed["accepted"] == printed["by file"] == "allowed\nclean"
     assert printed["expected"] == "refused\nclean"

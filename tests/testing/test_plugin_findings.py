@@ -286,8 +286,8 @@ def test_the_file_accepts_one_class_and_the_results_are_in_xml_and_sarif(machine
     output = run(machine, tmp_path, GATE, "--cloudhsm-properties=file", "--cloudhsm-classpath=classes", "--junitxml=x")
 
     assert list(problems(tmp_path / "x")) == ["test_signs[Orders]"]
-    assert "  expect.ecdsa-p1363@Orders = REASON\n" in output
-    assert "accepted nothing in this run\n  accept.hkdf\n" in output
+    assert "  accept.ecdsa-p1363@Orders = REASON\n" in output
+    assert "accepted nothing in these tests\n  accept.hkdf\n" in output
     refusal, note = (each.get("value") for each in ElementTree.parse(tmp_path / "x").iter("property"))  # noqa: S314
     assert refusal.endswith(", at Orders.sign(Orders.java:1)")
     assert note.endswith("(<b>&\\u0001]]>).")

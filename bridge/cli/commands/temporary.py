@@ -76,7 +76,8 @@ def temporary(aws: bool, **values: Any) -> None:
                       count each operation since the last check or reset
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,
-                      the answer has "text", and lines of "names" and "frames";
+                      the answer has "text", lines of "names", "subjects" and
+                      "frames", and any "configure-jce" or "configure-pkcs11";
                       "notes" has a line for each finding, also if none fails
       NAME test TEST  the place for findings that no check takes
       NAME report     the "text" of its report
@@ -94,7 +95,8 @@ def temporary(aws: bool, **values: Any) -> None:
       check may-fail|fails|never TEST
                       check only the USES
       clues TEST [MESSAGE]
-                      the "text" of what may explain a test's failure
+                      the "text" of what may explain a test's failure;
+                      for a failed assertion, write clues-of-assertion
       properties FILE check a file, and tell what a test can override
       used USES       add the "uses" from an answer of --aws
       report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT

@@ -6,7 +6,10 @@ import re
 from enum import StrEnum
 
 CLUE = "clue"
-"""The name of their observations. The detail is a :class:`ClueKind`, and after a space any message."""
+"""The name of their observations. The detail is a :class:`ClueKind`, and after a space any message.
+
+If a message is that of a finding, a colon and the finding's name follow the kind.
+"""
 
 _MAX_MESSAGE = 400
 _MAX_READ = 4096  # of a client's message

@@ -122,14 +122,20 @@ class Fallbacks:
     def locate(self, place: Place) -> None:
         """Observe the place of the calling thread's latest refusal, unless it has one."""
         refused = self.threads.get(CALLER.thread)
-        if refused is None or refused.refusals[-1].place or not place:
-            return
+        if refused is not None and place and (refusal := self.withdraw()):
+            located = refusal._replace(place=place)
+            self._observations.add(located)
+            self.refused(located, refused.work)
+
+    def withdraw(self) -> Observation | None:
+        """Take back the calling thread's latest refusal and return it, unless it has a place."""
+        refused = self.threads.get(CALLER.thread)
+        if refused is None or not refused.refusals or refused.refusals[-1].place:
+            return None
 
         refusal = refused.refusals.pop()
-        located = refusal._replace(place=place)
-        self._observations.add(located)
         self._observations.add(refusal._replace(outcome=Outcome.LOCATED))
-        self.refused(located, refused.work)
+        return refusal
 
     def refused_message(self, message: int) -> None:
         """Note the fingerprint of the message whose signature the calling thread was just refused."""

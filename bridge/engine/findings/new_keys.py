@@ -26,12 +26,18 @@ _MAX_WAITING = 16  # of one thread; a pair has a few
 class NewKeys:
     """Counts each such finding again with a better place, if the program's client knows one. Not thread-safe.
 
+    The strict mode refuses a call before it knows the place. If the finding is accepted there, the client calls again.
+
     Attributes:
         threads: for a thread, the findings of its latest call that makes keys.
+        refused: for a thread, the finding for which the strict mode has just refused such a call.
+        allowed: for a thread and a finding, the place of the call that its client is about to repeat.
     """
 
     def __init__(self, observations: ObservationCounts) -> None:
         self.threads = Recent[int, list[Observation]]()
+        self.refused = Recent[int, str]()
+        self.allowed = Recent[tuple[int, str], Place]()
         self._observations = observations
 
     def found(self, observation: Observation) -> None:
@@ -44,7 +50,7 @@ class NewKeys:
         self.threads.pop(CALLER.thread, None)
 
     def locate(self, place: Place) -> None:
-        """Note where the calling thread has made its key."""
+        """Note where the calling thread has made its key, or has tried to."""
         for observation in self.threads.pop(CALLER.thread, []):
             self._observations.add(observation._replace(place=place or observation.place))
             self._observations.add(observation._replace(outcome=Outcome.WITHDRAWN))

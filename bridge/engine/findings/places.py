@@ -66,11 +66,6 @@ class Place(NamedTuple):
         return any(self)
 
     @property
-    def line_of_team(self) -> Frame | None:
-        """The line that has made the call, or else the one that has got its key."""
-        return self.key_origin.own if self.key_origin else self.own
-
-    @property
     def frames(self) -> list[Frame]:
         """All frames, the nearest first; then those of the key's origin."""
         frames = [frame for frame in (self.library, self.entry, self.own, self.outer) if frame]

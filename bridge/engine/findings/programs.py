@@ -31,8 +31,7 @@ class Request(StrEnum):
     NEW_KEY = "new-key"  # any other: a persistent key, or the copy of a key in software
     ABANDONED_KEY = "abandoned-key"  # the client is about to destroy a session key that the program has left behind
     ALGORITHM = "algorithm"  # the program uses an algorithm; the subject is its family
-    REFUSAL = "refusal"  # the thread's last call has failed, at this place
-    REFUSED_MESSAGE = "refused-message"  # the subject is the fingerprint of that call's message
+    REFUSED_MESSAGE = "refused-message"  # the subject is the fingerprint of the thread's failed message
     MESSAGE = "message"  # or of the message of the thread's next call
     NEW_ENTRY = "new-entry"  # a keystore has got a session key, at this place
     SETTLED_ENTRY = "settled-entry"  # that key is now stored or destroyed; with the same place
@@ -50,6 +49,7 @@ class Program(Locking):
         operations: the number of its operations with keys.
         missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
         causes: for a thread, the finding that explains why its latest call fails.
+        errors: for a thread, the finding of its latest error, until the client sends the error's message.
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
@@ -73,6 +73,7 @@ class Program(Locking):
         self.repeats = Repeats(self.observations)
         self.repetitions = Repetitions(self.observations, is_counting=self._counts_repetitions)
         self.causes = Recent[int, str]()
+        self.errors = Recent[int, str]()
         self.session_keys = SessionKeys(self.observations)
         self.new_keys = NewKeys(self.observations)
 

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
 
-from bridge.engine.findings.new_keys import ABOUT_NEW_KEYS
 from bridge.engine.findings.places import Place
 
 SCOPE = re.compile(r"[^\W\d]\w*(?:\.\w+)*")
@@ -20,10 +18,10 @@ def name_of(subject: str) -> str:
 def subjects_at(name: str, place: Place) -> list[str]:
     """Return all subjects that cover a finding at a place, the narrowest first.
 
-    A scope covers the team's line and the library's frames, but not the test that has called them.
+    A scope covers the code that makes the call. The test that has called it, and the origin of its key, are others.
     """
     scopes = set[str]()
-    for frame in filter(None, (place.line_of_team, place.library, place.entry)):
+    for frame in filter(None, (place.own, place.library, place.entry)):
         parts = frame.type.replace("$", ".").split(".")
         scopes.update(".".join(parts[: end + 1]) for end in range(len(parts)))
     return [*(f"{name}@{scope}" for scope in sorted(scopes, key=lambda each: (-each.count("."), each))), name]
@@ -31,16 +29,5 @@ def subjects_at(name: str, place: Place) -> list[str]:
 
 def narrowest_scope(place: Place) -> str:
     """Return the class that has made a call: the team's, or on a library's thread the library's; else nothing."""
-    frame = place.own or place.library or place.line_of_team
+    frame = place.own or place.library
     return frame.outer_class if frame and SCOPE.fullmatch(frame.outer_class) else ""
-
-
-def lets_pass(accepted: Collection[str], name: str, place: Place) -> bool:
-    """Return whether the strict mode allows a call.
-
-    The place of a finding about a new key is known only once the key exists. So any scope lets that call pass, and
-    the finding fails the test afterwards if it is in another.
-    """
-    if name in ABOUT_NEW_KEYS and not place:
-        return name in map(name_of, accepted)
-    return any(subject in accepted for subject in subjects_at(name, place))

@@ -21,7 +21,7 @@ from bridge.engine.findings.observations import (
 )
 from bridge.engine.findings.places import NOWHERE, Place
 from bridge.engine.findings.rules.refusals import finding_of
-from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, FINDINGS, detail_of
+from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MACHINE, FINDINGS, detail_of
 from bridge.engine.findings.strict_mode import Strictness, observation_of, outcome_of, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
@@ -67,6 +67,11 @@ class Observer:
         if name == self.rules.exempt_from:
             return
 
+        awaits_place = name in ABOUT_NEW_KEYS and not self.place_of(name, place)
+        if awaits_place:
+            with self.session.program as program:
+                place = program.new_keys.allowed.pop((CALLER.thread, name), NOWHERE)
+
         strictness = Strictness.OFF if name in self.rules.allowed else self.rules.as_aws
         outcome = outcome_of(self.observations, strictness, name, self.place_of(name, place))
         if outcome is Outcome.DONE and work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
@@ -77,6 +82,9 @@ class Observer:
 
         self.observe(observation_of(name, detail, place, outcome), work)
         if outcome is Outcome.REFUSED:
+            if awaits_place:
+                with self.session.program as program:
+                    program.new_keys.refused.keep(CALLER.thread, name)
             raise strict_refusal(self.observations, name, detail, self.place_of(name, place))
 
     def observe(self, observation: Observation, work: Work | None) -> None:
@@ -84,12 +92,16 @@ class Observer:
         awaits_place = observation.name in ABOUT_NEW_KEYS and not observation.place
         observation = observation._replace(place=self.place_of(observation.name, observation.place))
         self.observations_for_findings.add(observation)
-        if observation.outcome == Outcome.DONE and not awaits_place:
+        is_error = observation.outcome == Outcome.REFUSED or observation.name in ABOUT_FAILED_CALLS
+        if observation.outcome == Outcome.DONE and not (awaits_place or is_error):
             return
 
         with self.session.program as program:
+            if is_error:
+                program.errors.keep(CALLER.thread, observation.name)
             if observation.outcome == Outcome.DONE:
-                program.new_keys.found(observation)
+                if awaits_place:
+                    program.new_keys.found(observation)
             elif work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
                 program.fallbacks.asked(work.key, observation)
             elif self.session.user is not None:

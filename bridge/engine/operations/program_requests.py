@@ -84,8 +84,30 @@ class ProgramRequests(Part):
                 context.hsm.observations.add(Observation(CLUE, kind))
         elif kind is not ClueKind.MESSAGE:
             context.observations.add(Observation(CLUE, kind, place))
-        elif text := stored_message(message):
-            context.observations.add(Observation(CLUE, f"{kind} {text}", place))
+        else:
+            with context.session.program as program:
+                finding = program.errors.pop(CALLER.thread, "")
+            if text := stored_message(message):
+                about = f"{kind}:{finding}" if finding else kind
+                context.observations.add(Observation(CLUE, f"{about} {text}", place))
+
+    @operation(quick=True)
+    def locate_refusal(self, place: Place) -> bool:
+        """Note where the thread's last call has failed. Return whether to repeat it, because it is accepted there."""
+        context = self._context
+        if context.session.user is None:
+            return False
+
+        with context.session.program as program:
+            name = program.new_keys.refused.pop(CALLER.thread, "")
+            if name and context.observations.accepts(name, place) and program.fallbacks.withdraw():
+                program.new_keys.allowed.keep((CALLER.thread, name), place)
+                program.errors.pop(CALLER.thread, None)
+                return True
+
+            program.fallbacks.locate(place)
+            program.new_keys.locate(place)
+            return False
 
     @operation(quick=True)
     def note_request(self, request: Request, subject: int, path: int, place: Place) -> None:
@@ -117,8 +139,6 @@ class ProgramRequests(Part):
             match request:
                 case Request.ALGORITHM:
                     program.fallbacks.used_algorithm(subject, context.observations_for_findings)
-                case Request.REFUSAL:
-                    program.fallbacks.locate(place)
                 case Request.REFUSED_MESSAGE:
                     program.fallbacks.refused_message(subject)
                 case Request.MESSAGE:

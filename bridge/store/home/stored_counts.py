@@ -35,7 +35,7 @@ from bridge.engine.findings.observations import LOST, LOST_PLACES, Observation, 
 from bridge.engine.findings.places import NOWHERE, Place, place_as_text, place_from_fields
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.engine.findings.scopes import lets_pass
+from bridge.engine.findings.scopes import subjects_at
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.errors import translate_errors
@@ -117,7 +117,7 @@ class StoredCounts(ObservationCounts, Locking):
 
     @override
     def accepts(self, name: str, place: Place) -> bool:
-        return lets_pass(read_accepted(self._home), name, place)
+        return not read_accepted(self._home).isdisjoint(subjects_at(name, place))
 
     @override
     def cluster_refuses(self, name: str) -> bool | None:

@@ -58,8 +58,8 @@ def _options(verb: str, names: Sequence[str]) -> str:
     return " ".join(f'--cloudhsm-{verb}="{name}=REASON"' for name in names)
 
 
-def new_findings(check: Check, *, is_of_test: bool = True) -> str:
-    """Describe the findings that fail a test, and that no earlier call has; empty if there are none."""
+def new_findings(check: Check, error: str = "", *, is_of_test: bool = True) -> str:
+    """Describe the findings that fail a test, and that no earlier call has; ``error`` has ended the test."""
     failure = None if check.fail_on is FailOn.NEVER else check.new_failure()
     if failure is None:
         return ""
@@ -73,7 +73,7 @@ def new_findings(check: Check, *, is_of_test: bool = True) -> str:
         return "\n".join([*lines, *failure.advice(_options, is_narrow=True)])
 
     lines += failure.advice(_marker)
-    if for_file := failure.lines_for_file():
+    if for_file := failure.lines_for_file(error):
         lines.append("If that holds for this code in all tests, add to the file of `--cloudhsm-properties` instead:")
         lines += (f"  {line}" for line in for_file)
     return "\n".join(lines)

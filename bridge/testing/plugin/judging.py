@@ -81,11 +81,12 @@ def _add_outside(item: pytest.Item) -> None:
 
 
 @unpatched_call
-def _new_findings(item: pytest.Item) -> str:
+def _new_findings(item: pytest.Item, thrown: pytest.ExceptionInfo[BaseException] | None = None) -> str:
     from bridge.testing.plugin.findings import new_findings
+    from bridge.testing.plugin.remedies import messages_of
 
     _add_outside(item)
-    findings = new_findings(item.stash[_CHECK])
+    findings = new_findings(item.stash[_CHECK], messages_of(thrown.value) if thrown else "")
     if findings and item.stash[_IS_RERUN]:
         findings += "\nThe findings of this test's earlier tries count too."
 
@@ -136,7 +137,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     is_skipped_subtest = report.skipped and item.stash.get(_IN_CALL, False)
     if not report.passed and not is_skipped_subtest:
         # unittest puts its own error in the place of the one that was raised for the findings.
-        findings = item.stash.get(_RAISED, "") or _new_findings(item)
+        findings = item.stash.get(_RAISED, "") or _new_findings(item, call.excinfo)
         is_only_error = call.excinfo is not None and getattr(call.excinfo.value, "msg", None) == findings
         if findings and report.skipped:
             _fail_despite_skip(report)

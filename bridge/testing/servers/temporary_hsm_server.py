@@ -109,10 +109,11 @@ class _Server:
             return {}
         if name == "check":
             return self._check(words(rest))
-        if name == "clues":
+        if name in ("clues", "clues-of-assertion"):
             waiting = sum((hsm.control.waiting() for hsm in self._hsms.values()), Counter[Observation]())
             test, *failure = words(rest) or [""]
-            return {"text": self._clues.text(test, " ".join(failure), waiting, self._explained)}
+            text = self._clues.text(test, " ".join(failure), waiting, self._explained, is_assertion=name != "clues")
+            return {"text": text}
         if name == "properties":
             properties = read_properties(" ".join(words(rest)))
             self._report.follow(properties)

@@ -240,7 +240,7 @@ def test_the_report_of_another_program_has_the_same_facts(team, tmp_path):
 
     assert report.returncode == 3
     assert text.startswith("hsmbridge: The program has done no work with a key.")
-    assert re.search(rf"KeyStore.getEntry: KeyStoreException, at .*{OWN} The key … has no certificate", text)
+    assert re.search(rf"provider-rule .* at .*{OWN} KeyStore.getEntry: KeyStoreException: The key … has no cert", text)
     assert re.search(rf"null-encoding .* at .*Vault.tryToPublish.*, called from main{OWN}", text)
     assert not any(b"payroll" in file.read_bytes() for file in (home / "uses").iterdir())
 

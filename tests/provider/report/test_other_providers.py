@@ -34,7 +34,7 @@ def judged(request, pristine_home, classes):
             print(step, file=program.stdin, flush=True)
             assert program.stdout.readline() == "done\n"
 
-            verdict, findings = judge(read_uses(home))
+            verdict, findings, _ = judge(read_uses(home))
             found = [(each["section"], each["row"]) for each in findings if each["section"] not in ("notes", "needs")]
             return verdict, found
 

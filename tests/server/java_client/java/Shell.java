@@ -212,6 +212,7 @@ public final class Shell {
         case "byte[]" -> in.bytes();
         case "Map" -> in.template();
         case "Work" -> new io.hsmbridge.finding.Work("sign", 1);
+        case "Place" -> new io.hsmbridge.caller.Place(in.template());
         default -> approval(in);
       };
       boolean isNoParameter = arguments.size() == 2 && argument instanceof byte[] bytes && bytes.length == 0;

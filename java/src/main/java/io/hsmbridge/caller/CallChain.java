@@ -23,7 +23,12 @@ final class CallChain {
   /** Whether {@link Team} knows a frame. If not, we take the outermost for the team's. */
   private final boolean hasTeam;
 
+  /** Whether Python has called JCA itself. Its thread's last key then tells nothing. */
+  private final boolean isByHost;
+
   CallChain(List<StackFrame> stack) {
+    isByHost =
+        stack.stream().allMatch(frame -> Frames.isOwnOrBridge(frame) || Frames.isOfJca(frame));
     List<StackFrame> upToTeam = upToTeam(stack);
     hasTeam = !upToTeam.isEmpty();
     calls = hasTeam ? upToTeam : Frames.upToFramework(stack, CallChain::isNamed);
@@ -55,7 +60,7 @@ final class CallChain {
 
   /** Returns whether the stack is known to have no frame of the team. */
   boolean isAway(KeyOrigin origin) {
-    if (hasTeam || !JdkTools.NAME.isEmpty()) {
+    if (hasTeam || isByHost || !JdkTools.NAME.isEmpty()) {
       return false;
     }
     if (origin.place().isEmpty()) {

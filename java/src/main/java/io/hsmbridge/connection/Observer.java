@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -135,9 +136,14 @@ public final class Observer {
     }
   }
 
-  /** Gives the engine the place of a call that it may have recorded as a refusal. */
-  static void locateRefusal(Engine engine) {
-    tell(() -> engine, same -> same.noteRequest("refusal", 0, 0, place()));
+  /**
+   * Gives the engine the place of a call that it may have recorded as a refusal, and returns
+   * whether to repeat the call.
+   */
+  static boolean locateRefusal(Engine engine) {
+    AtomicBoolean isAccepted = new AtomicBoolean();
+    tell(() -> engine, same -> isAccepted.set(same.locateRefusal(place())));
+    return isAccepted.get();
   }
 
   /** Makes {@link #usedAlgorithm} report the next use of a family. Call it after the request. */

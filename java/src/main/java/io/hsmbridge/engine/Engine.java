@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * One session with one HSM. Every call from Java to the engine goes through this class. Operations
@@ -47,27 +48,40 @@ public abstract class Engine {
   private static final Set<Long> NOT_BY_A_RULE =
       Set.of(ReturnCodes.SIGNATURE_INVALID, ReturnCodes.DEVICE_REMOVED, ReturnCodes.DEVICE_BUSY);
 
-  private volatile Consumer<Engine> onRefusal = engine -> {};
+  private volatile Predicate<Engine> onRefusal = engine -> false;
 
   /** Returns the number of a request, which tells the engine the calling thread. */
   public static int threadNumber() {
     return Math.max(1, System.identityHashCode(Thread.currentThread()));
   }
 
-  /** Sets what runs after a refused call with keys. It must not refer to the engine's owner. */
-  public final void onRefusal(Consumer<Engine> action) {
+  /**
+   * Sets what runs after a refused call with keys, and returns whether to repeat it. It must not
+   * refer to the engine's owner.
+   */
+  public final void onRefusal(Predicate<Engine> action) {
     onRefusal = action;
   }
 
-  /** Runs that action, and returns the refusal. */
+  /** Runs that action for a call that makes no key, and returns the refusal. */
   protected final HsmException refused(HsmException refusal) {
-    if (!NOT_BY_A_RULE.contains(refusal.code())) {
-      onRefusal.accept(this);
-    }
+    isAcceptedHere(refusal);
     return refusal;
   }
 
+  private boolean isAcceptedHere(HsmException refusal) {
+    return !NOT_BY_A_RULE.contains(refusal.code()) && onRefusal.test(this);
+  }
+
   private <T> T attempt(Method method, MessageReader.Result<T> result, Object... arguments) {
+    try {
+      return call(method, result, arguments);
+    } catch (HsmException e) {
+      if (!isAcceptedHere(e)) {
+        throw e;
+      }
+    }
+
     try {
       return call(method, result, arguments);
     } catch (HsmException e) {
@@ -409,6 +423,14 @@ public abstract class Engine {
   /** Records a finding whose effect is a note. Needs no login. */
   public void recordNote(String name, String detail, Place place) {
     tellOnce(Method.RECORD_FINDING, name, detail, place.fields());
+  }
+
+  /**
+   * Notes where this thread's last call has failed. Returns whether to repeat it, because the team
+   * accepts its finding there.
+   */
+  public boolean locateRefusal(Place place) {
+    return call(Method.LOCATE_REFUSAL, MessageReader::flag, place.fields());
   }
 
   /** Runs an operation that has no result, without connecting or trying again. */

@@ -67,6 +67,10 @@ public final class MessageReader {
     return null;
   }
 
+  public boolean flag() throws IOException {
+    return value(Boolean.class, "a boolean", 2);
+  }
+
   public long number() throws IOException {
     return value(Long.class, "a number", 2);
   }

@@ -40,6 +40,7 @@ public enum Method {
   RECORD_REFUSAL("recordRefusal", false),
   RECORD_FAILURE("recordFailure", false),
   RECORD_CLUE("recordClue", false),
+  LOCATE_REFUSAL("locateRefusal", false),
   NOTE_REQUEST("noteRequest", false);
 
   /** Whether it may be sent again if the first answer is lost. */

@@ -51,8 +51,9 @@ public final class Clues {
       return Optional.empty();
     }
 
+    boolean isAssertion = failure instanceof AssertionError && failure.getCause() == null;
     try {
-      return Optional.of(HsmCommand.cluesOf(test, messagesOf(failure)))
+      return Optional.of(HsmCommand.cluesOf(test, messagesOf(failure), isAssertion))
           .filter(text -> !text.isEmpty());
     } catch (IOException e) {
       // The command is gone, and the test must keep its own failure.

@@ -134,8 +134,9 @@ public final class HsmCommand {
   }
 
   /** Returns what the HSMs saw that may explain a test's failure; empty if there is nothing. */
-  static String cluesOf(String test, String failure) throws IOException {
-    String request = "clues ''" + Channel.quote(test) + " ''" + Channel.quote(failure);
+  static String cluesOf(String test, String failure, boolean isAssertion) throws IOException {
+    String verb = isAssertion ? "clues-of-assertion" : "clues";
+    String request = verb + " ''" + Channel.quote(test) + " ''" + Channel.quote(failure);
     return send(LIVING.getAsInt(), request).get("text");
   }
 
