@@ -2,13 +2,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
-import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
 import io.hsmbridge.testing.TestHsm;
 import java.security.Key;
-import java.security.KeyPairGenerator;
-import javax.crypto.KeyAgreement;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.BeforeAll;
@@ -76,7 +71,7 @@ public final class Gate {
 
     @Test
     void isRefusedInAnotherClass() {
-      assertThrows(Exception.class, () -> agreement().generateSecret("AES"));
+      assertThrows(Exception.class, () -> Program.agreement().generateSecret("AES"));
     }
 
     @Test
@@ -91,23 +86,9 @@ public final class Gate {
     }
   }
 
-  /** Returns ECDH without a KDF, up to its last step. */
-  static KeyAgreement agreement() throws Exception {
-    var keys = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    keys.initialize(
-        new KeyPairAttributesMapBuilder()
-            .withPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256)
-            .withPrivate(KeyAttribute.DERIVE, true)
-            .build());
-    var agreement = KeyAgreement.getInstance("ECDH", "CloudHSM");
-    agreement.init(keys.generateKeyPair().getPrivate());
-    agreement.doPhase(keys.generateKeyPair().getPublic(), true);
-    return agreement;
-  }
-
   static class Ecdh {
     static Key agree() throws Exception {
-      return agreement().generateSecret("AES");
+      return Program.agreement().generateSecret("AES");
     }
   }
 

@@ -87,6 +87,11 @@ public final class Program {
 
   /** Needs --enable-ecdh-without-kdf. */
   static int agree() throws Exception {
+    return agreement().generateSecret().length;
+  }
+
+  /** Returns ECDH without a KDF, before its last step. */
+  static KeyAgreement agreement() throws Exception {
     var keys = KeyPairGenerator.getInstance("EC", "CloudHSM");
     keys.initialize(
         new KeyPairAttributesMapBuilder()
@@ -96,6 +101,6 @@ public final class Program {
     var agreement = KeyAgreement.getInstance("ECDH", "CloudHSM");
     agreement.init(keys.generateKeyPair().getPrivate());
     agreement.doPhase(keys.generateKeyPair().getPublic(), true);
-    return agreement.generateSecret().length;
+    return agreement;
   }
 }
