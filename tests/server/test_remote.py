@@ -119,6 +119,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "record_failure": lambda s: s.record_failure("C_Sign", "CKR_DATA_INVALID", NOWHERE),
     "record_clue": lambda s: s.record_clue(ClueKind.MESSAGE, "The key is gone.", NOWHERE),
     "record_refusal": lambda s: s.record_refusal("no-such-row", "", NOWHERE, None),
+    "locate_refusal": lambda s: s.locate_refusal(NOWHERE),
     "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, NOWHERE),
     "timeouts": lambda s: s.timeouts(),
     "tokens": lambda s: s.tokens(),
