@@ -96,6 +96,9 @@ class Application(ObjectCalls, Operations):
         """Record a call that the module has refused by itself."""
         if detail not in _OPTIONAL_FUNCTIONS:
             self._session.record_refusal(name, detail, NOWHERE, None)
+            self._session.record_clue(
+                ClueKind.MESSAGE, "", NOWHERE
+            )  # so that the next message is not taken for its own
 
     @operation(quick=True)
     def failed(self, _session: int, function: str, code: int) -> None:

@@ -85,6 +85,16 @@ def test_each_message_of_a_tool_stands_with_its_own_finding(home):
     assert ([each.messages for each in errors.failures], errors.clues) == ([["About ."]], [])
 
 
+def test_a_refusal_without_a_message_hides_no_later_failure(home):
+    with closing(Cluster(home)) as cluster:
+        session = log_in(cluster, "alice")
+        session.record_refusal("ecdsa-p1363", "", line(1), None)
+        session.record_failure("Cipher.doFinal", "AEADBadTagException", line(2))
+        session.record_clue(ClueKind.MESSAGE, "Cipher.doFinal: AEADBadTagException: The tag is wrong.", line(2))
+
+    assert [each.messages for each in Errors(report_of(collect(home))).failures] == [["The tag is wrong."]]
+
+
 def test_a_call_from_python_keeps_its_message_when_it_gets_its_test():
     observations = of_test("test_a.py::test_b", {each._replace(place=Place()): 1 for each in (CALL, MESSAGE)})
 

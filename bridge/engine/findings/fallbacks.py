@@ -119,13 +119,16 @@ class Fallbacks:
         if work.data:
             refused.work = work
 
-    def locate(self, place: Place) -> None:
-        """Observe the place of the calling thread's latest refusal, unless it has one."""
-        refused = self.threads.get(CALLER.thread)
-        if refused is not None and place and (refusal := self.withdraw()):
-            located = refusal._replace(place=place)
-            self._observations.add(located)
-            self.refused(located, refused.work)
+    def locate(self, place: Place) -> Observation | None:
+        """Observe the calling thread's latest refusal at a place and return it, unless it has one."""
+        refusal = self.withdraw() if place else None
+        if refusal is None:
+            return None
+
+        located = refusal._replace(place=place)
+        self._observations.add(located)
+        self.refused(located, self.threads[CALLER.thread].work)
+        return located
 
     def withdraw(self) -> Observation | None:
         """Take back the calling thread's latest refusal and return it, unless it has a place."""

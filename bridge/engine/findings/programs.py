@@ -11,7 +11,7 @@ from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
 from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
 from bridge.engine.findings.missing_keys import MissingKeys
 from bridge.engine.findings.new_keys import NewKeys
-from bridge.engine.findings.observations import ObservationCounts
+from bridge.engine.findings.observations import Observation, ObservationCounts
 from bridge.engine.findings.rules.ways import JDK_TOOLS
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 
@@ -49,7 +49,7 @@ class Program(Locking):
         operations: the number of its operations with keys.
         missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
         causes: for a thread, the finding that explains why its latest call fails.
-        errors: for a thread, the finding of its latest error, until the client sends the error's message.
+        errors: for a thread, the finding of its latest error with its place, until the client sends the error's message.
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
@@ -73,7 +73,7 @@ class Program(Locking):
         self.repeats = Repeats(self.observations)
         self.repetitions = Repetitions(self.observations, is_counting=self._counts_repetitions)
         self.causes = Recent[int, str]()
-        self.errors = Recent[int, str]()
+        self.errors = Recent[int, Observation]()
         self.session_keys = SessionKeys(self.observations)
         self.new_keys = NewKeys(self.observations)
 

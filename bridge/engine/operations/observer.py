@@ -98,7 +98,7 @@ class Observer:
 
         with self.session.program as program:
             if is_error:
-                program.errors.keep(CALLER.thread, observation.name)
+                program.errors.keep(CALLER.thread, observation)
             if observation.outcome == Outcome.DONE:
                 if awaits_place:
                     program.new_keys.found(observation)

@@ -85,11 +85,19 @@ class ProgramRequests(Part):
         elif kind is not ClueKind.MESSAGE:
             context.observations.add(Observation(CLUE, kind, place))
         else:
-            with context.session.program as program:
-                finding = program.errors.pop(CALLER.thread, "")
-            if text := stored_message(message):
-                about = f"{kind}:{finding}" if finding else kind
-                context.observations.add(Observation(CLUE, f"{about} {text}", place))
+            self._record_message(stored_message(message), place)
+
+    def _record_message(self, text: str, place: Place) -> None:
+        """Name the finding of the thread's latest error, if that was here. Some refusals have no message."""
+        context = self._context
+        with context.session.program as program:
+            error = program.errors.pop(CALLER.thread, None)
+
+        about = str(ClueKind.MESSAGE)
+        if error is not None and error.place == context.place_of(error.name, place):
+            about += f":{error.name}"
+        if text:
+            context.observations.add(Observation(CLUE, f"{about} {text}", place))
 
     @operation(quick=True)
     def locate_refusal(self, place: Place) -> bool:
@@ -105,7 +113,8 @@ class ProgramRequests(Part):
                 program.errors.pop(CALLER.thread, None)
                 return True
 
-            program.fallbacks.locate(place)
+            if located := program.fallbacks.locate(place):
+                program.errors.keep(CALLER.thread, located)
             program.new_keys.locate(place)
             return False
 
