@@ -26,7 +26,7 @@ EXPECTED = "expected"
 REJECTED = "rejected"
 
 VERBS = {ACCEPTED: "accept", REJECTED: "reject", EXPECTED: "expect"}
-"""How hsmbridge.properties spells each kind. Of several that cover a finding, the first wins."""
+"""How hsmbridge.properties spells each kind."""
 
 LINE = "line"
 """The name of the observation for a line of hsmbridge.properties that was in force."""
@@ -67,7 +67,7 @@ class Declarations(NamedTuple):
         if not observations:
             return marked
 
-        for kind, reasons in self._by_kind().items():
+        for kind, reasons in ((ACCEPTED, self.accepted), (REJECTED, self.rejected)):  # they have no refusal to expect
             for subject in (each for each in reasons if name_of(each) in _CONCLUDED):
                 declared = Declared(kind, subject, reasons[subject])
                 marked[Observation(name_of(subject), outcome=ACCEPTED, declared=declared)] = 1
@@ -75,14 +75,12 @@ class Declarations(NamedTuple):
             marked[Observation(LINE, declared=line)] = 1
         return marked
 
-    def _by_kind(self) -> dict[str, Reasons]:
-        return {ACCEPTED: self.accepted, REJECTED: self.rejected, EXPECTED: self.expected}
-
     def _marked(self, observation: Observation) -> Observation:
+        """Accepting wins over rejecting, and that over expecting. An earlier declaration of the same kind stays."""
         if observation.name not in FINDINGS or observation.outcome == ACCEPTED:
             return observation
 
-        for kind, reasons in self._by_kind().items():
+        for kind, reasons in ((ACCEPTED, self.accepted), (REJECTED, self.rejected), (EXPECTED, self.expected)):
             if observation.declared and observation.declared.kind == kind:
                 break
             for subject in subjects_at(observation.name, observation.place) if reasons else ():

@@ -136,6 +136,13 @@ def test_a_rejected_note_fails_a_test(level, fails):
     assert bool(judge(observations).failing(level)) is fails
 
 
+def test_expecting_a_finding_without_a_refusal_lifts_no_other_line():
+    probed = [Observation("ecdsa-p1363", "", at("shop.Demo"), outcome) for outcome in (Outcome.ASKED, Outcome.WENT_ON)]
+    found = report("accept.ecdsa-p1363 = Fine\nexpect.tested-algorithm = A probe", *probed)
+
+    assert (found["verdict"], found["unused-lines"]) == ("passes", ["expect.tested-algorithm"])
+
+
 def test_a_line_that_one_test_has_used_is_not_named_and_survives_the_file():
     declarations = declared("accept.hkdf = Fine\nexpect.ecdsa-p1363 = A probe")
     tests = [declarations.applied_to(each) for each in (SIGNED, {Observation("hkdf"): 1})]
