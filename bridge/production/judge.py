@@ -34,6 +34,7 @@ _REPLACED_PER_GROWTH = 10
 """A bounded cache replaces many more keys than it adds. It adds a few if threads fill it at the same time."""
 
 _MAX_CLASSES = 5
+"""For a finding in more classes, the report suggests their packages as scopes."""
 
 SECTIONS = ("refused", REJECTED, "may-be-refused", "limits", "habits", "not-recorded", "needs", "notes")
 """The keys of the report's JSON. Lost data are in ``habits``, as docs/reference/report.md says."""
@@ -137,8 +138,8 @@ def judge(observations: Mapping[Observation, int]) -> Judgement:
             declared = _declared(conclusion, concluded)
             ruling = _declared_ruling(conclusion, declared, is_seen_refused=conclusion.name in seen_refused)
             groups[conclusion.name, ruling][conclusion] += count
-            for each in filter(None, (declared, conclusion.declared) if ruling.reason else ()):
-                unused.discard(each._replace(reason=""))
+            if ruling.reason:
+                unused -= {each._replace(reason="") for each in (declared, conclusion.declared) if each}
 
     findings = []
     for name, ruling in sorted(groups, key=lambda group: (_ORDER[group[0]], group)):
@@ -291,10 +292,13 @@ def _scopes(classes: set[str]) -> list[str]:
 
 def _places_of(conclusions: Iterable[Observation]) -> dict[str, tuple[Place, set[str]]]:
     """Return each place with its details, by its line in the report, in the order of those lines."""
-    places: dict[str, tuple[Place, set[str]]] = {}
-    for each in sorted(conclusions, key=lambda each: (describe_place(each.place), place_as_text(each.place))):
+    by_line = defaultdict[str, list[Observation]](list)
+    for each in conclusions:
         if each.place:
-            _, details = places.get(describe_place(each.place), (None, set()))
-            details.update(filter(None, [each.detail]))
-            places[describe_place(each.place)] = (each.place, details)
-    return places
+            by_line[describe_place(each.place)].append(each)
+
+    # One line may stand for a stored place of an earlier release, and for today's, which has more fields.
+    return {
+        line: (max((each.place for each in its), key=place_as_text), {each.detail for each in its} - {""})
+        for line, its in sorted(by_line.items())
+    }

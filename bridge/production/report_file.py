@@ -220,8 +220,11 @@ def observations_as_json(observations: Mapping[Observation, int]) -> JsonObserva
     """Return observations for JSON."""
     rows: JsonObservations = []
     for each, count in observations.items():
-        row = (each.name, each.detail, place_as_fields(each.place), count, str(each.outcome), each.declared)
-        rows.append(row if each.declared else row[:5] if each.outcome else row[:4])
+        row = (each.name, each.detail, place_as_fields(each.place), count)
+        if each.declared:
+            rows.append((*row, str(each.outcome), each.declared))
+        else:
+            rows.append((*row, str(each.outcome)) if each.outcome else row)
     return rows
 
 

@@ -116,9 +116,10 @@ def headline(report: Report) -> str:
     has_facts = report["clues"] or report["blind-spots"]["failures"] or any(map(_may_explain, report["notes"]))
     if report["verdict"] == "empty" and has_facts:
         return _EMPTY_WITH_FACTS
-    failing = [each for section in SECTIONS for each in report[section] if each["verdict"] == "fails"]
-    if report["verdict"] == "fails":
-        return verdict_sentence(min(failing, key=lambda each: each["section"] == REJECTED))
+
+    failing = {section for section in SECTIONS for each in report[section] if each["verdict"] == "fails"}
+    if report["verdict"] == "fails" and failing == {REJECTED}:
+        return _REJECTED
     return VERDICTS[report["verdict"]]
 
 

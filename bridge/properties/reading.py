@@ -81,7 +81,7 @@ def parse_properties(file: Path, content: bytes) -> Properties:
 
     properties = Properties(**values)
     _require_consistent(properties)
-    for name in properties.rejected.keys() & properties.accepted.keys():
+    if name := next((each for each in properties.rejected if each in properties.accepted), None):
         raise seen[REJECTED, name].error(f"Another line accepts {name} everywhere. Give that a scope, or delete one.")
     return properties
 

@@ -12,7 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.places import NOWHERE, Frame, place_from_fields
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, ALWAYS_REFUSED_IF_STRICT, FINDINGS
 from bridge.engine.findings.scopes import name_of
-from bridge.engine.findings.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness, names_strict_refusal
 from bridge.production.declarations import Reasons
 from bridge.production.judge import HANDLED, FailOn, Finding, judge
 from bridge.production.report import report_of
@@ -68,7 +68,7 @@ class Failure:
             error: what has ended the test. If that is the strict mode's refusal, expecting it would not help.
         """
         scoped = [each["row"] for each in self.findings if each["scopes"] and each["row"] in self._acceptable()]
-        caught = [name for name in self.refusals if f"({name}, " not in error]
+        caught = [name for name in self.refusals if not names_strict_refusal(error, name)]
         return [
             f"{'expect' if name_of(subject) in caught else 'accept'}.{subject} = REASON"
             for subject in self._subjects(scoped)

@@ -51,6 +51,7 @@ class NewKeys:
 
     def locate(self, place: Place) -> None:
         """Note where the calling thread has made its key, or has tried to."""
-        for observation in self.threads.pop(CALLER.thread, []):
-            self._observations.add(observation._replace(place=place or observation.place))
+        waiting = self.threads.pop(CALLER.thread, [])
+        for observation in waiting if place else ():
+            self._observations.add(observation._replace(place=place))
             self._observations.add(observation._replace(outcome=Outcome.WITHDRAWN))

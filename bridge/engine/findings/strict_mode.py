@@ -170,6 +170,11 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str, plac
     return HsmError(rule.code, message, finding=name, is_recorded=True)
 
 
+def names_strict_refusal(text: str, name: str) -> bool:
+    """Return whether the text of an error has the :func:`strict_refusal` of a finding."""
+    return f"({name}, " in text
+
+
 def _how_to_allow(name: str) -> str:
     in_test = f"set {VARIABLE}=false" if name in ALWAYS_REFUSED_IF_STRICT else "accept the finding"
     return f"To allow it here, run `{LEAVE_COMMAND}`; for a test's HSM, {in_test}."

@@ -64,11 +64,7 @@ def new_findings(check: Check, error: str = "", *, is_of_test: bool = True) -> s
     if failure is None:
         return ""
 
-    lines = [
-        for_pytest(failure.text),
-        "",
-        *advice_on_switches(failure.findings),
-    ]
+    lines = [for_pytest(failure.text), "", *advice_on_switches(failure.findings)]
     if not is_of_test:
         return "\n".join([*lines, *failure.advice(_options, is_narrow=True)])
 
