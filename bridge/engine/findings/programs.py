@@ -49,7 +49,7 @@ class Program(Locking):
         operations: the number of its operations with keys.
         missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
         causes: for a thread, the finding that explains why its latest call fails.
-        errors: for a thread, the finding of its latest error with its place, until the client sends the error's message.
+        errors: for a thread, the finding and the place of its latest error, until the client sends its message.
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
