@@ -127,8 +127,9 @@ def _identifier(key: PrivateKey) -> bytes:
 
 def _validity(options: CertificateOptions, usual: Validity) -> Validity:
     """Return the dates of a line. One that it lacks is the usual one, unless that does not fit the other."""
-    start = options.not_before or usual.start
-    end = options.not_after or max(usual.end, min(start, _LAST_MOMENT - LEAF_LIFE) + LEAF_LIFE)
+    start, end = options.dates(real_time.now())
+    start = start or usual.start
+    end = end or max(usual.end, min(start, _LAST_MOMENT - LEAF_LIFE) + LEAF_LIFE)
     if options.not_before is None and end <= start:
         start = end - LEAF_LIFE
     return Validity(start, end)

@@ -50,6 +50,9 @@ _COMMA = r"[,;](?=\s*+[\w.]++\s*=)"
 _PLUS = rf" \+ (?=(?:{'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)=)"
 """keytool puts this between the attributes of one relative name."""
 
+_HIDDEN = re.compile(rf"(?i)(?<!\s)(\s*+[+/,;]\s*+|\s++)({'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)\s*+=")
+"""The start of a further attribute inside a value."""
+
 _ATTRIBUTE = r"""(?s)(?P<keyword>[^=]*+)=?(?:\s*+"(?P<quoted>.*?)"\s*?|(?P<bare>(?>\\.|.)*?))"""
 _SPECIAL = re.compile(r'\\?([,+;<>"])')
 _ESCAPED = re.compile(r'\\([,+;<>"\\])')
@@ -77,6 +80,29 @@ def parse_subject(text: str, *, is_pasted: bool) -> x509.Name:
         f"A subject has the form KEYWORD=VALUE, with an OID or the keywords {one_of(_ALL_KEYWORDS)}. "
         "DC and EMAILADDRESS are in ASCII. C, DNQ and SERIALNUMBER have only letters, digits and simple punctuation.",
     )
+
+
+def with_hidden_attributes(text: str, name: x509.Name) -> str:
+    """Return a subject whose values are split where they look like several attributes; empty if none does.
+
+    ``name`` is what :func:`parse_subject` has made of the text. Quotes around a value, or escapes, show that it is one.
+    """
+    values = (str(each.value) for each in name)
+    joined = {value for value in values if _HIDDEN.search(value) and f'"{value}"' not in text}
+    if not joined or "\\" in text:
+        return ""
+
+    keywords = {oid: keyword for keyword, oid in reversed(_ALL_KEYWORDS.items())}
+
+    def printed(attribute: x509.NameAttribute[str | bytes]) -> str:
+        value = str(attribute.value)
+        if value in joined:
+            value = _HIDDEN.sub(lambda found: f"{' + ' if '+' in found[1] else ', '}{found[2].upper()}=", value)
+        elif re.search("[,+=#;]", value):
+            value = f'"{value}"'
+        return f"{keywords.get(attribute.oid) or f'OID.{attribute.oid.dotted_string}'}={value}"
+
+    return ", ".join(" + ".join(map(printed, part)) for part in reversed(name.rdns))
 
 
 def _checked(name: x509.Name) -> x509.Name:

@@ -10,9 +10,17 @@ from typing import NamedTuple
 from bridge.ca.certificate_options import CertificateOptions
 from bridge.engine.keys.curves import CURVES, ED25519
 from bridge.engine.keys.parameter_sets import PARAMETER_SETS
-from bridge.engine.limits import LEGACY_RSA_BITS, MAX_GENERIC_SECRET_BYTES, MAX_RSA_BITS, MIN_RSA_BITS, RSA_BITS_STEP
+from bridge.engine.limits import (
+    LEGACY_RSA_BITS,
+    MAX_GENERIC_SECRET_BYTES,
+    MAX_RSA_BITS,
+    MIN_GENERIC_SECRET_BYTES_FIPS,
+    MIN_RSA_BITS,
+    RSA_BITS_STEP,
+)
 from bridge.engine.model.templates import check_label
-from bridge.properties.lines import Line, Mistake, WrongStart, escaped
+from bridge.properties.lines import Ambiguity, Line, Mistake, WrongStart, escaped
+from bridge.properties.option_ambiguities import ambiguities_of
 from bridge.properties.option_values import FLAGS, OF_CERTIFICATES, OF_PAIRS, OF_SECRETS, Option, certificate_options
 from bridge.properties.options import Given, Options, parse_options, split
 from bridge.quoting import one_of
@@ -137,6 +145,15 @@ def parse_key(line: Line, label: str, value: str) -> KeyLine:
     if options.mistakes:
         raise Mistake(options.mistakes[0], options.after(key_line(label, f"{name} {size}")))
 
+    start = key_line(label, f"{name} {size}")
+    if _is_short(kind, size):
+        start += " bits"
+        if not plain("".join(words)).endswith(("bit", "bits")):
+            cause = f"Sizes are in bits, but cloudhsm-cli counts bytes. For so short a key, write `{name} {size} bits`."
+            start = key_line(label, f"{name} {8 * int(size)}")
+            line = line.with_ambiguities(Ambiguity(cause, options.after(start)))
+    line = line.with_ambiguities(*ambiguities_of(given, options, start))
+
     values = options.values
     attributes = {"label": label, "key-type": name, kind.field: kind.sizes[size]}
     attributes |= {flag: values[flag] for flag in FLAGS if flag in values}
@@ -166,7 +183,21 @@ def parse_certificate(line: Line, label: str, value: str) -> CertificateLine:
     if options.mistakes:
         kind = Mistake if member_of(OF_CERTIFICATES, given[0].name) else WrongStart
         raise kind(options.mistakes[0], options.after(certificate_line(label)))
+
+    line = line.with_ambiguities(*ambiguities_of(given, options, certificate_line(label)))
     return CertificateLine(line, certificate_options(options.values), options.values.get("id"), options)
+
+
+def declares_pair(value: str) -> bool:
+    """Return whether the value of ``key.LABEL`` begins with the type of a pair, without parsing its options."""
+    name, _ = _type_and_size(value.split(maxsplit=1)[:1])
+    return bool(name) and _TYPES[name].options is OF_PAIRS
+
+
+def _is_short(kind: _Type, size: str) -> bool:
+    """Return whether a secret has so few bits that its size may be meant as bytes."""
+    length = kind.sizes[size]
+    return kind.options is OF_SECRETS and isinstance(length, int) and length < MIN_GENERIC_SECRET_BYTES_FIPS
 
 
 def _type_and_size(words: Sequence[str]) -> tuple[str, str]:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.quoting import message_line
@@ -19,14 +20,6 @@ _FREE_KEY = re.compile(r"((?:\\.|:(?=\S)|[^\\=:])*+)(?<=[ \t])=(.*)", re.DOTALL)
 """Before `` =``, a key may have the blanks and colons that Java would want escaped."""
 
 _UP_TO_EQUALS = re.compile(r"((?:\\.|[^\\=])*+)=(.*)", re.DOTALL)
-
-_GARBLED = re.compile("[\x80-\x9f]|[\xc2-\xf4][\xa0-\xbf]")
-"""What Latin-1 makes of UTF-8, and of the characters that only Windows-1252 has."""
-
-_NOT_LATIN_1 = (
-    "The file is not in UTF-8, so it is read as Latin-1. That garbles a character of this line, "
-    "such as a curly quote or the euro sign of Windows-1252: save the file as UTF-8."
-)
 
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
 _CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
@@ -56,17 +49,25 @@ class WrongStart(Mistake):
     """A value does not even begin as it should, so the line may have been split at the wrong place."""
 
 
+class Ambiguity(NamedTuple):
+    """A line may be meant otherwise than it is read. ``mended`` is a line for the likelier meaning, if there is one."""
+
+    cause: str
+    mended: str = ""
+
+
 @dataclass(frozen=True)
 class Line:
     """A line with its continuations, and still with its escapes.
 
-    ``remarks`` are sentences on what may be read otherwise than it is meant. They become part of an error, or warnings.
+    A line with ``ambiguities`` is read, because volumes were made from such lines. But no HSM gets anything from it.
     """
 
     file: Path
     number: int
     text: str = field(repr=False)
-    remarks: tuple[str, ...] = ()
+    is_latin_1: bool = False
+    ambiguities: tuple[Ambiguity, ...] = field(default=(), repr=False)
 
     def split(self, *, has_free_name: bool = False) -> tuple[str, str]:
         """Return key and value. With ``has_free_name``, the key ends with a label or a path."""
@@ -80,24 +81,33 @@ class Line:
         found = _UP_TO_EQUALS.fullmatch(self.text)
         return (found[1].strip(), found[2]) if found else None
 
-    def with_remarks(self, *remarks: str) -> Line:
-        """Return this line with further remarks."""
-        return replace(self, remarks=(*self.remarks, *remarks))
+    def with_ambiguities(self, *ambiguities: Ambiguity) -> Line:
+        """Return this line with further ambiguities."""
+        if not ambiguities:
+            return self
+        return replace(self, ambiguities=(*self.ambiguities, *ambiguities))
 
-    def message(self, *sentences: str) -> str:
-        """Return a message that names this line, but does not show it: it may have a password."""
-        return message_line(f"{self.file}, line {self.number}: {' '.join(sentences)}")
+    def ambiguity_error(self) -> HsmError:
+        """Return the refusal of the first ambiguity. A line that may have a password is not shown."""
+        cause, mended = self.ambiguities[0]
+        if may_be_secret(self.text):
+            mended = ""
+        return self._error([cause], mended)
 
     def error(self, cause: str, example: str = "", code: ReturnCode = ReturnCode.ARGUMENTS_BAD) -> HsmError:
-        """Return a refusal with a :meth:`message`.
+        """Return a refusal that names this line, but does not show it: it may have a password.
 
         The ``example`` is left out if this line says the same. It is never said to work, because other lines and the
         cluster decide that too.
         """
-        sentences = [cause, *self.remarks]
-        if example and _essence(example) != _essence(self.text):
-            sentences.append(f"For example: {example}")
-        return HsmError(code, self.message(*sentences))
+        if _essence(example) == _essence(self.text):
+            example = ""
+        return self._error([cause, *(each.cause for each in self.ambiguities)], example, code)
+
+    def _error(self, sentences: list[str], example: str = "", code: ReturnCode = ReturnCode.ARGUMENTS_BAD) -> HsmError:
+        if example:
+            sentences = [*sentences, f"For example: {example}"]
+        return HsmError(code, message_line(f"{self.file}, line {self.number}: {' '.join(sentences)}"))
 
 
 def _essence(text: str) -> str:
@@ -123,16 +133,14 @@ def lines_of(file: Path, content: bytes) -> Iterator[Line]:
             continue
 
         if whole := "".join([*parts, part]):
-            remarks = (_NOT_LATIN_1,) if is_latin_1 and _GARBLED.search(whole) else ()
-            yield Line(file, number - len(parts), whole, remarks)
+            yield Line(file, number - len(parts), whole, is_latin_1)
         parts = []
 
 
 def _decode(file: Path, content: bytes) -> tuple[str, bool]:
     """Return the text, and whether it is in Latin-1, the traditional encoding of such files.
 
-    Windows-1252 is read as Latin-1 too. Java does the same, so a label or a password is the one that it reads from
-    the application's own properties.
+    Windows-1252 is read as Latin-1 too, as in Java. A line in which the two differ is ambiguous.
     """
     try:
         return content.decode(encoding_of(content)).removeprefix("\ufeff"), False

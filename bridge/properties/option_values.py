@@ -9,7 +9,7 @@ from datetime import UTC, date, datetime, time, timedelta
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from bridge.ca.certificate_options import PURPOSES, CertificateOptions
+from bridge.ca.certificate_options import PURPOSES, CertificateOptions, time_of
 from bridge.der import encode_identifier
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import RULES, Origin
@@ -26,7 +26,7 @@ from bridge.text import FALSE_WORDS, TRUE_WORDS, hex_bytes
 if TYPE_CHECKING:
     from cryptography import x509
 
-_ALWAYS_TRUE = ("token", "private")
+ALWAYS_TRUE = ("token", "private")
 _FIRST_YEAR = 1970
 
 _TYPED_SUBJECT = re.compile(r"""'[^']*'|"[^"]*"|(?!")(?:,\s*+|\S)*+""")
@@ -88,7 +88,7 @@ def _users(value: str) -> Sequence[str]:
 def _flag(name: str, value: str) -> bool:
     if value.lower() in TRUE_WORDS:
         return True
-    if name in _ALWAYS_TRUE:
+    if name in ALWAYS_TRUE:
         raise Mistake(f"{name} is true for all keys that exist before a program starts.")
     if value.lower() not in FALSE_WORDS:
         raise Mistake(f"{name} is true or false.")
@@ -130,25 +130,27 @@ def _purpose(text: str) -> str:
     raise Mistake(f"A purpose is {one_of([*PURPOSES, 'an OID'])}.")
 
 
-def _moment(time_of_day: time, value: str) -> datetime:
+def _moment(time_of_day: time, value: str) -> datetime | timedelta:
     with suppress(ValueError, OverflowError):
         moment = _parse_moment(value, time_of_day)
-        moment = moment.replace(tzinfo=moment.tzinfo or UTC, microsecond=0).astimezone(UTC)
-        if moment.year >= _FIRST_YEAR:
+        if time_of(moment, real_time.now()).year >= _FIRST_YEAR:
             return moment
     raise Mistake(f"A date is written as 2030-12-31 or 2030-12-31T12:00Z, from {_FIRST_YEAR} on, or as +30d or -1d.")
 
 
-def _parse_moment(value: str, time_of_day: time) -> datetime:
+def _parse_moment(value: str, time_of_day: time) -> datetime | timedelta:
     if days := re.fullmatch(r"([+-][0-9]+)d", value):
-        return real_time.now() + timedelta(days=int(days[1]))
-    with suppress(ValueError):
-        return datetime.combine(date.fromisoformat(value), time_of_day)
-    return datetime.fromisoformat(value)
+        return timedelta(days=int(days[1]))
+
+    try:
+        moment = datetime.combine(date.fromisoformat(value), time_of_day)
+    except ValueError:
+        moment = datetime.fromisoformat(value)
+    return moment.replace(tzinfo=moment.tzinfo or UTC, microsecond=0).astimezone(UTC)
 
 
 def _flag_option(name: str) -> Option:
-    words = ("true",) if name in _ALWAYS_TRUE else ("false", "true")
+    words = ("true",) if name in ALWAYS_TRUE else ("false", "true")
     return Option(partial(_flag, name), words[0], words)
 
 

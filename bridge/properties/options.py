@@ -43,10 +43,19 @@ _STRAIGHT_QUOTES = str.maketrans("\u201c\u201d\u201e", '"""')
 
 
 class Given(NamedTuple):
-    """An option as a line has it. ``written`` is its value with any quotes, and empty for a mere word."""
+    """An option as a line has it, and the comment after the last one.
+
+    ``written`` is its value with any quotes, and empty for a mere word.
+    """
 
     name: str
     written: str = ""
+    comment: str = ""
+
+    @property
+    def plain_name(self) -> str:
+        """The name without the prefix of PKCS#11."""
+        return re.sub("(?i)^cka_", "", self.name)
 
 
 @dataclass
@@ -79,8 +88,8 @@ def split(value: str) -> tuple[list[str], list[Given]]:
 
     for found in _WORD.finditer(text):
         if found["comment"]:
-            break
-        if found["name"]:
+            options[-1:] = [last._replace(comment=found["comment"]) for last in options[-1:]]
+        elif found["name"]:
             options.append(Given(found["name"], found["value"]))
         elif options or member_of(OF_PAIRS, found[0]):
             options.append(Given(found[0]))
@@ -93,10 +102,9 @@ def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Option
     """Parse all options, also after a wrong one, so that an example can keep the others."""
     options = Options()
     for each in given[: len(known) + 1]:  # with more, one of these is wrong already
-        written = re.sub("(?i)^cka_", "", each.name)
-        name = member_of(known, written)
+        name = member_of(known, each.plain_name)
         if name is None:
-            name = similar(written, known)
+            name = similar(each.plain_name, known)
             options.mistakes.append(_unknown(each, name, known))
 
         if name is None:
@@ -125,7 +133,12 @@ def _add(options: Options, name: str, written: str, option: Option) -> None:
     except (Mistake, HsmError) as error:
         options.mistakes.append(error.message)
         written = similar(value, option.words) or option.example
-    options.mended[name] = f"{name}={written}".replace("\\", "\\\\")
+    options.mended[name] = as_written(name, written)
+
+
+def as_written(name: str, value: str) -> str:
+    """Return an option as a line must have it."""
+    return f"{name}={value}".replace("\\", "\\\\")
 
 
 def _require_one_value(name: str, value: str) -> None:

@@ -13,6 +13,8 @@ from bridge.engine.errors import HsmError
 from bridge.engine.model.profiles import mode_of
 from bridge.manual import link
 from bridge.production.declarations import REJECTED, VERBS, checked_reasons
+from bridge.properties.ambiguities import in_encoding
+from bridge.properties.limits import require_within_limits
 from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, unescaped, unquoted, with_slashes
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
@@ -58,21 +60,29 @@ def parse_properties(file: Path, content: bytes) -> Properties:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` with the line of its first mistake.
     """
-    values: dict[str, Any] = {"lines": {}, "warnings": []}
+    lines = [(_field_of(line), line) for line in lines_of(file, content)]
+    require_within_limits(lines)
+
+    values: dict[str, Any] = {"lines": {}, "ambiguous": []}
     seen: dict[tuple[str, str], Line] = {}
-    for line in lines_of(file, content):
-        field = _field_of(line)
+    for field, line in lines:
+        setting = SETTINGS[field]
         if field in VERBS:
             line = _with_scope_in_key(line)
-        line = line.with_remarks(*SETTINGS[field].remarks(line))
+        line = line.with_ambiguities(
+            *in_encoding(line, takes_comment=setting.takes_comment), *setting.ambiguities(line)
+        )
 
         entry = _add_line(values, field, line)
-        values["warnings"] += map(line.message, line.remarks)
+        if field in ("keys", "certificates"):
+            line = values[field][entry.name].line  # it has the ambiguities of its options too
+        if line.ambiguities:
+            values["ambiguous"].append(line)
 
         earlier = seen.setdefault((field, entry.name), line)
         if earlier is not line:
             cause = f"Line {earlier.number} has the same key. Keep one of them."
-            if len(_readings(line, SETTINGS[field])) > 1:
+            if len(_readings(line, setting)) > 1:
                 cause += f" {_WHERE_A_LABEL_ENDS}"
             raise line.error(cause)
 

@@ -13,9 +13,9 @@ from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.declarations import Declarations, checked_reasons
 from bridge.production.judge import FailOn
-from bridge.properties import remarks
+from bridge.properties import ambiguities
 from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
-from bridge.properties.lines import Line, Mistake, WrongStart, bare, shown, unescaped, unquoted, with_slashes
+from bridge.properties.lines import Ambiguity, Line, Mistake, WrongStart, bare, shown, unescaped, unquoted, with_slashes
 from bridge.properties.option_values import label, user_name
 from bridge.properties.places import NamedPath, find_import, find_twin
 from bridge.properties.switches import Options, parse_switches
@@ -61,7 +61,8 @@ class Setting:
         needs_files: whether a line asks for the machine's files, and so for an HSM before the first test. Java must
             know that before it starts this reader, so ``properties.late`` in rules.properties lists the other keys.
         parses_blank: whether a value counts even if it is empty, or looks like a comment.
-        remarks: returns sentences on what a line may mean otherwise than it is read.
+        takes_comment: whether a blank and ``#`` end the value, as they do unless it is a password or a reason.
+        ambiguities: returns what the text of a line may mean otherwise than it is read.
     """
 
     key: str
@@ -70,7 +71,8 @@ class Setting:
     _: KW_ONLY
     needs_files: bool
     parses_blank: bool = False
-    remarks: Callable[[Line], Iterable[str]] = lambda _: ()
+    takes_comment: bool = True
+    ambiguities: Callable[[Line], Iterable[Ambiguity]] = lambda _: ()
 
     @property
     def placeholder(self) -> str:
@@ -184,11 +186,11 @@ def _folder(entry: Entry) -> NamedPath:
 
 
 def _machine_file(key: str, path: str) -> Setting:
-    return Setting(key, _chosen_path, f"{key} = {path}", needs_files=True, remarks=remarks.on_paths)
+    return Setting(key, _chosen_path, f"{key} = {path}", needs_files=True, ambiguities=ambiguities.in_paths)
 
 
 def _password_of(key: str) -> Setting:
-    return Setting(key, _store_password, f"{key} = changeit", needs_files=True, parses_blank=True)
+    return Setting(key, _store_password, f"{key} = changeit", needs_files=True, parses_blank=True, takes_comment=False)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -198,8 +200,8 @@ class Properties:
     lines: Mapping[str, Line] = field(default_factory=dict)
     """The first line of each setting that the file has, by the name of its field."""
 
-    warnings: Sequence[str] = ()
-    """The remarks of its lines, as messages."""
+    ambiguous: Sequence[Line] = ()
+    """The lines that may be meant otherwise than they are read."""
 
     takes_nameless_key: bool = True
     """Whether a line ``key.1`` takes an imported key without a name. Version 0.7.0 gave that line a random key."""
@@ -210,10 +212,12 @@ class Properties:
     mode: Annotated[Mode | None, Setting("mode", partial(_member, Mode), "mode = fips", needs_files=False)] = None
     hsms: Annotated[int | None, Setting("hsms", _hsms, "hsms = 3", needs_files=False)] = None
     twin: Annotated[
-        Sequence[NamedPath], Setting("twin", _twin, "twin = production", needs_files=False, remarks=remarks.on_paths)
+        Sequence[NamedPath],
+        Setting("twin", _twin, "twin = production", needs_files=False, ambiguities=ambiguities.in_paths),
     ] = ()
     users: Annotated[
-        Mapping[str, str], Setting("user.NAME", _user, "user.orders = test-password", needs_files=False)
+        Mapping[str, str],
+        Setting("user.NAME", _user, "user.orders = test-password", needs_files=False, takes_comment=False),
     ] = field(default_factory=dict)
     environment_login: Annotated[
         str,
@@ -226,21 +230,31 @@ class Properties:
             lambda entry: parse_key(entry.line, entry.name, entry.value),
             "key.receipts = ec secp256r1",
             needs_files=True,
-            remarks=remarks.on_subject,
+            ambiguities=ambiguities.in_label_of_key,
         ),
     ] = field(default_factory=dict)
     imports: Annotated[
         Mapping[str, Import],
         Setting(
-            "import.FILE", _import, "import.test-keys.p12 = changeit", needs_files=True, remarks=remarks.on_file_name
+            "import.FILE",
+            _import,
+            "import.test-keys.p12 = changeit",
+            needs_files=True,
+            takes_comment=False,
+            ambiguities=ambiguities.in_file_name,
         ),
     ] = field(default_factory=dict)
     labels: Annotated[
-        Mapping[str, LabelLine], Setting("label.FILE", _label, "label.test-keys.p12 = signer", needs_files=True)
+        Mapping[str, LabelLine],
+        Setting(
+            "label.FILE", _label, "label.test-keys.p12 = signer", needs_files=True, ambiguities=ambiguities.in_labels
+        ),
     ] = field(default_factory=dict)
     key_passwords: Annotated[
         Mapping[str, Sequence[str]],
-        Setting("key-password.LABEL", _key_password, "key-password.signer = changeit", needs_files=True),
+        Setting(
+            "key-password.LABEL", _key_password, "key-password.signer = changeit", needs_files=True, takes_comment=False
+        ),
     ] = field(default_factory=dict)
     certificates: Annotated[
         Mapping[str, CertificateLine],
@@ -249,7 +263,7 @@ class Properties:
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
             needs_files=True,
-            remarks=remarks.on_subject,
+            ambiguities=ambiguities.in_label_of_key,
         ),
     ] = field(default_factory=dict)
     jce: Annotated[
@@ -277,17 +291,39 @@ class Properties:
     sunpkcs11_config: Annotated[NamedPath | None, _machine_file("sunpkcs11-config", "target/pkcs11.cfg")] = None
     accepted: Annotated[
         Mapping[str, str],
-        Setting("accept.NAME", _reason, "accept.ecdsa-p1363@com.example.Demo = Only a demo", needs_files=False),
+        Setting(
+            "accept.NAME",
+            _reason,
+            "accept.ecdsa-p1363@com.example.Demo = Only a demo",
+            needs_files=False,
+            takes_comment=False,
+        ),
     ] = field(default_factory=dict)
     expected: Annotated[
-        Mapping[str, str], Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", needs_files=False)
+        Mapping[str, str],
+        Setting(
+            "expect.NAME", _reason, "expect.hkdf = The library probes for it", needs_files=False, takes_comment=False
+        ),
     ] = field(default_factory=dict)
     rejected: Annotated[
         Mapping[str, str],
-        Setting("reject.NAME", _rejection, "reject.label-in-use = We find keys by their label", needs_files=False),
+        Setting(
+            "reject.NAME",
+            _rejection,
+            "reject.label-in-use = We find keys by their label",
+            needs_files=False,
+            takes_comment=False,
+        ),
     ] = field(default_factory=dict)
     report_folder: Annotated[
-        NamedPath | None, Setting("report-folder", _folder, "report-folder = target/hsmbridge", needs_files=False)
+        NamedPath | None,
+        Setting(
+            "report-folder",
+            _folder,
+            "report-folder = target/hsmbridge",
+            needs_files=False,
+            ambiguities=ambiguities.in_paths,
+        ),
     ] = None
     fail_on: Annotated[FailOn, Setting("fail-on", partial(_member, FailOn), "fail-on = fails", needs_files=False)] = (
         FailOn.MAY_FAIL

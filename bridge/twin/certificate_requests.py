@@ -11,6 +11,7 @@ from bridge.properties.key_lines import certificate_line, key_line
 from bridge.properties.lines import Line
 from bridge.properties.settings import Properties
 from bridge.spellings import nearest
+from bridge.twin.differences import Differences
 from bridge.twin.issuing import require_issuers
 from bridge.twin.keys import PlannedKey
 
@@ -30,7 +31,9 @@ def _lacks_certificate(planned: PlannedKey) -> bool:
     return planned.key.object_class is PRIVATE and bool(planned.key.label) and not has_own
 
 
-def with_requested_certificates(keys: Sequence[PlannedKey], properties: Properties) -> list[PlannedKey]:
+def with_requested_certificates(
+    keys: Sequence[PlannedKey], properties: Properties, differences: Differences
+) -> list[PlannedKey]:
     """Return the keys with what the lines ``certificate.LABEL`` ask for.
 
     Raises:
@@ -66,7 +69,7 @@ def with_requested_certificates(keys: Sequence[PlannedKey], properties: Properti
                 lines[label] = request.line
         certified.append(each)
 
-    require_issuers(certified, lines)
+    require_issuers(certified, lines, differences)
     return certified
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from weakref import WeakKeyDictionary
@@ -13,6 +13,8 @@ from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.material import Key, PublicKey, describe
+from bridge.engine.limits import MIN_GENERIC_SECRET_BYTES_FIPS
+from bridge.engine.model.profiles import Mode
 from bridge.properties.key_lines import KeyLine, certificate_line, key_line
 from bridge.properties.lines import Line
 from bridge.properties.option_values import OF_CERTIFICATES, OF_SECRETS
@@ -27,8 +29,6 @@ from bridge.twin.keys import PlannedKey, keys_of
 from bridge.twin.material import entries_for, kind_name, with_material, without_listed
 from bridge.twin.nodes import Node, Place
 from bridge.twin.values import new_value
-
-_MIN_SECRET_BITS = 112  # NIST SP 800-131A; below that, AWS generates no key in FIPS mode
 
 # All clusters of one file get the same values, so that one keystore file fits them all.
 _values = WeakKeyDictionary[KeyLine, Key]()
@@ -70,14 +70,25 @@ def with_declared(
             raise _label_of_twin(label, line, of_twin)
         halves = _halves(label, line, public_keys.get(label.lower()), require_kind)
         own += [_declared(half, line, properties.default_user, is_alone=len(halves) == 1) for half in halves]
-        _warn_if_short(label, line, differences)
 
     given = with_java_alias(imported.keys, [*of_twin, *own], properties, differences)
     of_twin, own = _with_imported(of_twin, own, given, properties)
     keys = [*of_twin, *map(with_default_certificate, own)]
-    keys = with_requested_certificates(keys, properties)
+    keys = with_requested_certificates(keys, properties, differences)
     _require_distinct_ids(keys, properties)
     return keys
+
+
+def refusals_of_short_secrets(keys: Sequence[PlannedKey], properties: Properties, mode: Mode) -> Iterator[HsmError]:
+    """Yield a refusal for each declared secret that the cluster would not generate (finding fips-short-secret)."""
+    bits = 8 * MIN_GENERIC_SECRET_BYTES_FIPS
+    for each in keys if mode is Mode.FIPS else ():
+        line = properties.keys.get(each.key.label)
+        length = line and line.attributes.get("key-length-bytes")
+        is_generated = each.value is None and Attribute.LOCAL in each.key.allowed
+        if line and isinstance(length, int) and 8 * length < bits and is_generated:
+            example = line.options.after(key_line(each.key.label, "generic-secret 256"))
+            yield line.line.error(f"FIPS mode generates no secret of under {bits} bits.", example)
 
 
 def _label_of_twin(label: str, line: KeyLine, of_twin: Sequence[PlannedKey]) -> HsmError:
@@ -124,18 +135,6 @@ def _declared(half: PlannedKey, line: KeyLine, default_user: str | None, *, is_a
     if key.object_class is PRIVATE and line.certificate != DEFAULT_OPTIONS:
         half = replace(half, certificate=line.certificate)
     return replace(half, key=key, generate=partial(_value_of, line), has_defaults=False)
-
-
-def _warn_if_short(label: str, line: KeyLine, differences: Differences) -> None:
-    length = line.attributes.get("key-length-bytes")
-    if isinstance(length, int) and (bits := 8 * length) < _MIN_SECRET_BITS:
-        longer = line.options.after(key_line(label, f"generic-secret {8 * bits}"))
-        differences.warn(
-            line.line.message(
-                f"This secret has only {bits} bits, and FIPS mode needs {_MIN_SECRET_BITS}.",
-                f"The file counts bits, where cloudhsm-cli counts bytes. For {bits} bytes, write: {longer}",
-            )
-        )
 
 
 def _keys_of(entry: Node, line: Line) -> list[PlannedKey]:

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from bridge.engine import HsmError
 from bridge.quoting import message_line
 
 _NAMES_SHOWN = 5
 
 
 class Differences:
-    """The differences between a twin and its files, each with the users, keys or files that it concerns."""
+    """The differences between a twin and its files, each with the users, keys or files that it concerns.
+
+    ``refusals`` are for the lines of ``hsmbridge.properties`` that no new HSM follows, although earlier ones have.
+    """
 
     def __init__(self) -> None:
         # By difference. The inner dictionary is a set that keeps its order.
         self._names: dict[str, dict[str, None]] = {}
-        self._warnings: list[str] = []
-
-    def warn(self, message: str) -> None:
-        """Add a whole message, which names its own place."""
-        self._warnings.append(message)
+        self.refusals: list[HsmError] = []
 
     def add(self, difference: str, name: object = None) -> None:
         """Add a difference, which is a clause that continues "In the twin, "."""
@@ -34,10 +34,9 @@ class Differences:
                 self.add("fields that hsmbridge does not know are left out", name)
 
     def sentences(self, where: str = "the twin") -> tuple[str, ...]:
-        """Return one printable line for each warning and each difference."""
+        """Return one printable line for each difference."""
         named = self._names.items()
-        lines = (message_line(_sentence(f"In {where}, {difference}", list(names))) for difference, names in named)
-        return (*self._warnings, *lines)
+        return tuple(message_line(_sentence(f"In {where}, {difference}", list(names))) for difference, names in named)
 
 
 def _sentence(difference: str, names: list[str]) -> str:

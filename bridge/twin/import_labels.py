@@ -8,8 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
+from bridge.engine import HsmError
 from bridge.engine.keys.material import describe
 from bridge.importing.entries import Source, SourceKey
+from bridge.properties.key_lines import KeyLine
 from bridge.properties.lines import Line, escaped
 from bridge.properties.settings import LabelLine, Properties
 from bridge.quoting import some_labels
@@ -103,20 +105,20 @@ def with_java_alias(
     if len(fitting) == 1:
         return {fitting.get(key, key): its_line for key, its_line in imported.items()}
 
-    differences.warn(line.line.message("This key gets a random value.", _why_not(list(fitting), nameless)))
+    # Nobody takes a pair for a secret key, but people get a size or a curve wrong.
+    if alike := [key for key in renamed if (key.secret_type is not None) == ("key-length-bytes" in line.attributes)]:
+        differences.refusals.append(_refusal(line, list(fitting), alike))
     return imported
 
 
-def _why_not(fitting: Sequence[GivenKey], nameless: Sequence[GivenKey]) -> str:
+def _refusal(line: KeyLine, fitting: Sequence[GivenKey], alike: Sequence[GivenKey]) -> HsmError:
+    labels = [key.names[0] for key in fitting or alike]
     if fitting:
-        labels = [key.names[0] for key in fitting]
-        return (
-            f"Several imported keys without a name fit it: {some_labels(labels)}. "
-            f"To choose one, add a line such as: {label_line(labels[0], _JAVA_ALIAS)}"
-        )
-
-    first = nameless[0]
-    return (
-        "Each imported key without a name has another type or size, or another line names it. "
-        f"{first.names[0]!r} is {kind_name(describe(first.value, first.secret_type))}."
-    )
+        cause = f"Several imported keys without a name fit this line: {some_labels(labels)}. Add a line to choose one."
+        example = label_line(labels[0], _JAVA_ALIAS)
+    else:
+        kind = kind_name(describe(alike[0].value, alike[0].secret_type))
+        cause = f"The imported key {labels[0]!r} has no name, but is {kind}. To take it, give this line that kind."
+        example = ""
+    own_name = label_line(labels[-1], labels[-1])
+    return line.line.error(f"{cause} For a new key, name each imported one, as in `{own_name}`.", example)

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.import_checks import import_value
 from bridge.engine.keys.material import PublicKey, describe
+from bridge.engine.limits import MAX_KEYS
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import Source, SourceKey, is_placeholder, unique_names
 from bridge.properties.key_lines import key_line
@@ -54,6 +56,7 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
     key_passwords = [password for group in properties.key_passwords.values() for password in group]
     declared = {label.lower() for label in properties.keys}
     sources = {each.path: _read(name, each, key_passwords) for name, each in properties.imports.items()}
+    _require_room(sources, properties)
     sources = with_labels(sources, properties)
     for each in properties.imports.values():
         sources[each.path] = _without_replaced(each, sources[each.path], declared, require_kind)
@@ -78,6 +81,15 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
     aliases = unique_names((alias for alias, _ in entries), others=by_alias)
     trusted = {alias: found for alias, (_, found) in zip(aliases, entries, strict=True)}
     return Imported({key: lines[key.file] for key in by_alias.values()}, trusted)
+
+
+def _require_room(sources: Mapping[Path, Source], properties: Properties) -> None:
+    """Count the keys before each is checked, which takes much longer."""
+    for file in properties.imports.values():
+        if (count := len(sources[file.path].keys)) > MAX_KEYS:
+            raise file.line.error(
+                f"An HSM holds at most {MAX_KEYS:,} keys, and this file has {count:,}. Take some out."
+            )
 
 
 def _read(name: str, file: Import, key_passwords: Sequence[str]) -> Source:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, cast
 from weakref import WeakKeyDictionary
 
 from bridge.ca.certificate_options import CertificateOptions
 from bridge.engine import KeyType
 from bridge.engine.keys.attribute_rules import PRIVATE
-from bridge.engine.keys.material import PrivateKey, load
+from bridge.engine.keys.material import PrivateKey
 from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.model.objects import HsmObject
 from bridge.importing.certificates import Certificate
@@ -18,16 +19,21 @@ from bridge.properties.key_lines import certificate_line
 from bridge.properties.lines import Line, shown
 from bridge.properties.settings import Properties
 from bridge.spellings import similar
+from bridge.system import real_time
+from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey
 
 if TYPE_CHECKING:
     from bridge.ca.key_certificates import KeyAuthority
 
+MAX_ISSUERS = 100
+"""The pairs above a certificate. A keystore file has each pair's whole chain, so it grows with their square."""
+
 # All clusters of one file share a CA, so that one trust store fits them all.
 _authorities: WeakKeyDictionary[Properties, KeyAuthority] = WeakKeyDictionary()
 
 
-def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line]) -> None:
+def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line], differences: Differences) -> None:
     """Check that each certificate can be issued. ``lines`` has the one that asks for it, by the label of its key.
 
     Raises:
@@ -38,14 +44,22 @@ def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line]) -> No
         options = private[label].certificate
         if options is None:
             continue
-        if options.not_before and options.not_after and options.not_after < options.not_before:
+        start, end = options.dates(real_time.now())
+        if start and end and end < start:
             raise line.error("The certificate would end before it begins. Correct not-before or not-after.")
         if options.issuer not in ("", label):
             _require_issuer(options.issuer, private, line)
 
+    try:
+        depths = _depths(private)
+    except CycleError as circle:
+        line = next(line for label, line in lines.items() if label in circle.args[1])
+        raise line.error("Its issuers lead back to it. Let one of them name no issuer, or its own label.") from None
+
     for label, line in lines.items():
-        if label in _issuers_above(private[label], private):
-            raise line.error("Its issuers lead back to it. Let one of them name no issuer, or its own label.")
+        if depths[label] == MAX_ISSUERS + 1:
+            cause = f"A certificate has at most {MAX_ISSUERS} issuers above it. Name one that is nearer to the root."
+            differences.refusals.append(line.error(cause))
 
 
 def _require_issuer(label: str, private: Mapping[str, PlannedKey], line: Line) -> None:
@@ -55,12 +69,13 @@ def _require_issuer(label: str, private: Mapping[str, PlannedKey], line: Line) -
             advice = f"The nearest is {meant!r}."
         raise line.error(f"The issuer {shown(label)} is not the label of a pair. {advice}")
 
-    if not _is_ca(private[label]):
+    if not is_ca(private[label]):
         cause = f"The issuer {label!r} is no CA. Give it purpose=ca, in the line of its key or certificate."
         raise line.error(cause, f"{certificate_line(label)} purpose=ca")
 
 
-def _is_ca(planned: PlannedKey) -> bool:
+def is_ca(planned: PlannedKey) -> bool:
+    """Return whether the certificate that a pair has, or will get, may issue others."""
     from bridge.ca.key_certificates import Signer  # X.509 is slow to load
 
     if planned.certificate is not None:
@@ -76,15 +91,23 @@ def _private_by_label(keys: Sequence[PlannedKey]) -> dict[str, PlannedKey]:
     return {each.key.label: each for each in keys if each.key.object_class is PRIVATE and each.key.label}
 
 
-def _issuers_above(planned: PlannedKey, private: Mapping[str, PlannedKey]) -> set[str]:
-    """Return the labels of the other pairs that a new certificate depends on; in a circle, its own too."""
-    labels = set[str]()
-    while planned.certificate and (label := planned.certificate.issuer) not in ("", planned.key.label):
-        if label in labels:
-            break
-        labels.add(label)
-        planned = private[label]
-    return labels
+def issuer_of(planned: PlannedKey) -> str:
+    """Return the label of the other pair that issues a new certificate; empty if there is none."""
+    label = planned.certificate.issuer if planned.certificate else ""
+    return "" if label == planned.key.label else label
+
+
+def _depths(private: Mapping[str, PlannedKey]) -> dict[str, int]:
+    """Return by label the number of other pairs that a new certificate depends on; -1 for the empty label.
+
+    Raises:
+        CycleError: if issuers form a circle.
+    """
+    depths = {"": -1}
+    for label in TopologicalSorter({label: [issuer_of(each)] for label, each in private.items()}).static_order():
+        if label:
+            depths[label] = depths[issuer_of(private[label])] + 1
+    return depths
 
 
 def authority_of(properties: Properties, keys: Sequence[PlannedKey]) -> KeyAuthority:
@@ -112,7 +135,8 @@ def with_issued_certificates(
     wanted = [place for place, each in enumerate(keys) if each.certificate is not None]
 
     # An issuer needs its own chain first.
-    for place in sorted(wanted, key=lambda place: len(_issuers_above(keys[place], private))):
+    depths = _depths(private)
+    for place in sorted(wanted, key=lambda place: depths[issuer_of(keys[place])]):
         each = keys[place]
         keys[place] = replace(each, chain=_chain(each, private, authority_of(properties, planned)))
         private[each.key.label] = keys[place]
@@ -140,4 +164,4 @@ def _chain(planned: PlannedKey, private: Mapping[str, PlannedKey], authority: Ke
 def _private_key(key: HsmObject) -> PrivateKey:
     if key.key_type is KeyType.ML_DSA:
         require_full_ml_dsa("A certificate of an ML-DSA key")
-    return cast(PrivateKey, load(PRIVATE, key.material))
+    return cast(PrivateKey, key.key)

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_HSMS
@@ -16,12 +17,14 @@ from bridge.engine.model.users import Actor
 from bridge.engine.operations.new_keys import require_kind
 from bridge.importing.certificates import Certificate
 from bridge.production.twin_cluster import Production
+from bridge.properties.limits import require_room_for_lines
+from bridge.properties.lines import Line
 from bridge.properties.places import require_twin
 from bridge.properties.settings import NO_PROPERTIES, Properties
 from bridge.spellings import member_of
 from bridge.twin.certificates import note_missing_certificates, with_ids
 from bridge.twin.cluster import Description, described_cluster
-from bridge.twin.declared import require_users, with_declared
+from bridge.twin.declared import refusals_of_short_secrets, require_users, with_declared
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
 from bridge.twin.imports import passwords_of, read_imports
@@ -48,7 +51,8 @@ class Plan:
         passwords: those of the crypto users who have their own.
         trusted: by alias, the imported certificates that belong to no key.
         kms_keys: those for AWS's API, which are not in the cluster.
-        notes: warnings on the properties, and sentences on what the twin cannot copy from the files.
+        notes: sentences on what the cluster cannot copy from the files.
+        refusals: of the lines that no new HSM follows; only :func:`plan_as_read` returns any.
         production: the cluster that the files describe, whatever options override; None if they describe none.
         probed: what the probe has measured on that cluster.
         is_twin: whether it was made from files.
@@ -65,6 +69,7 @@ class Plan:
     trusted: Mapping[str, Certificate] = field(default_factory=dict)
     kms_keys: Sequence[PlannedKmsKey] = ()
     notes: Sequence[str] = ()
+    refusals: Sequence[HsmError] = ()
     production: Production | None = None
     probed: Probed = NOT_PROBED
     is_twin: bool = False
@@ -72,7 +77,24 @@ class Plan:
     properties: Properties = NO_PROPERTIES
 
 
-def plan_of(
+def plan_of(files: Iterable[Path | str] = (), **options: Any) -> Plan:
+    """Return the plan for a new cluster, or for what a cluster lacks. See :func:`plan_as_read` for the options.
+
+    Raises:
+        HsmError: as :func:`plan_as_read`, and ``ARGUMENTS_BAD`` for a line that may be meant otherwise.
+    """
+    plan = plan_as_read(files, **options)
+    require_no_refusal(plan)
+    return plan
+
+
+def require_no_refusal(plan: Plan) -> None:
+    """Raise the first of a plan's refusals."""
+    if plan.refusals:
+        raise plan.refusals[0]
+
+
+def plan_as_read(
     files: Iterable[Path | str] = (),
     *,
     hsm_type: str | None = None,
@@ -126,7 +148,8 @@ def plan_of(
         passwords=properties.users,
         trusted=trusted,
         kms_keys=tuple(kms_keys),
-        notes=(*properties.warnings, *differences.sentences("the twin" if paths else "the cluster")),
+        notes=differences.sentences("the twin" if paths else "the cluster"),
+        refusals=(*map(Line.ambiguity_error, properties.ambiguous[:1]), *differences.refusals),
         production=production,
         probed=probed,
         is_twin=bool(paths),
@@ -146,12 +169,15 @@ def _all_keys(
 ) -> tuple[list[PlannedKey], Mapping[str, Certificate]]:
     """Return the keys of the twin and of the properties, and the certificates that belong to no key."""
     profile = PROFILES[hsm_type]
+    require_room_for_lines(properties, profile)
+
     check = partial(require_kind, mode=mode, profile=profile)
     imported = read_imports(properties, check)
     of_twin = possible_keys(listed, mode, profile, differences)
     keys = with_ids(with_declared(of_twin, properties, imported, check, differences))
 
     require_room_for_keys(keys, profile)
+    differences.refusals += refusals_of_short_secrets(keys, properties, mode)
     note_missing_certificates(keys, hsm_type, properties, differences)
     return keys, imported.trusted
 

@@ -31,6 +31,12 @@ ca = target/ca.pem
 configure-jce = --enable-ecdh-without-kdf
 configure-pkcs11 = --enable-certificate-storage
 """
+AMBIGUOUS = """key.mac = hmac 32
+key.a = p256 subject=CN=Shop not-after 2021-12-31
+key.b = p256 subject="CN=a + OU=b" not-after=2030-12-31+01:00
+key.\u20ac = aes 256
+mode = fips
+"""
 ADMIN = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password"}
 
 
@@ -127,6 +133,22 @@ def test_a_volume_of_version_0_7_starts_although_its_key_1_is_random(save, tmp_p
 
     with pytest.raises(HsmError, match="was created with --properties of content 5504bec93504"):
         make_ready(home, properties=str(save("import.shop.pem =\nkey.1 = ec secp384r1")))
+
+
+def test_a_volume_of_version_0_8_starts_with_lines_that_a_new_one_refuses(save, tmp_path):
+    home = tmp_path / "home"
+    make_ready(home, properties=str(save("mode = fips")))
+    with closing(Records(aws_folder(home) / DATABASE)) as records:
+        first = load_first_cluster(records)
+        first["shape"]["properties"] = "of content e3c02c1b9142"  # as version 0.8.0 has stored it
+        save_first_cluster(records, first)
+    file = str(save(AMBIGUOUS, "cp1252"))
+
+    make_ready(home, properties=file)
+
+    with pytest.raises(HsmError, match="line 1: Sizes are in bits"):
+        make_ready(tmp_path / "new", properties=file)
+    assert not (aws_folder(tmp_path / "new") / DATABASE).exists()
 
 
 def test_a_volume_compares_the_dates_of_certificates_as_they_are_written(save, tmp_path):

@@ -115,29 +115,32 @@ class TestAliasOfJava:
             assert hsm.twin_summary == ""
 
     @pytest.mark.parametrize(
-        ("lines", "cause"),
-        [
-            ("import.plain.der =\nkey.1 = rsa 2048", "Several imported keys without a name fit it: 'unnamed', 'plain'"),
-            ("key.unnamed = rsa 2048\nkey.1 = rsa 2048", "another line names it"),
-            ("certificate.unnamed =\nkey.1 = rsa 2048", "another line names it"),
-            ("# another type\nkey.1 = ec p256", "'unnamed' is RSA 2048"),
-        ],
+        "lines",
+        ["key.unnamed = rsa 2048\nkey.1 = rsa 2048", "certificate.unnamed =\nkey.1 = rsa 2048", "key.1 = aes 256"],
     )
-    def test_a_random_key_gets_a_warning(self, save, lines, cause):
+    def test_a_line_that_cannot_mean_the_imported_key_gets_a_new_one(self, save, lines):
         with TemporaryHsm(properties=save(UNNAMED + lines)) as hsm:
-            assert "unnamed" in owners_of("rsa.pem", hsm)
-            assert "1" not in owners_of("rsa.pem", hsm)
-        assert "line 3: This key gets a random value" in hsm.twin_summary
-        assert cause in hsm.twin_summary
+            assert owners_of("rsa.pem", hsm) == {"unnamed"}
+            assert "1" in keys_of(hsm)
 
-    def test_the_line_of_the_warning_chooses_one(self, save):
+    def test_several_keys_are_refused_with_the_line_that_chooses_one(self, save):
         lines = f"{UNNAMED}import.plain.der =\nkey.1 = rsa 2048\n"
-        with TemporaryHsm(properties=save(lines)) as hsm:
-            advice = hsm.twin_summary.partition("such as: ")[2]
 
-        with TemporaryHsm(properties=save(lines + advice)) as hsm:
+        cause, _, example = refusal(save(lines)).partition(" For example: ")
+
+        assert "line 3: Several imported keys without a name fit this line: 'unnamed', 'plain'" in cause
+        with TemporaryHsm(properties=save(lines + example)) as hsm:
             assert owners_of("rsa.pem", hsm) == {"1", "plain"}
-            assert hsm.twin_summary == ""
+
+    def test_another_kind_is_refused_with_the_line_that_asks_for_a_new_key(self, save):
+        lines = f"{UNNAMED}key.1 = ec p256\n"
+
+        message = refusal(save(lines))
+
+        assert "line 2: The imported key 'unnamed' has no name, but is RSA 2048" in message
+        with TemporaryHsm(properties=save(lines + message.split("`")[1])) as hsm:
+            assert owners_of("rsa.pem", hsm) == {"unnamed"}
+            assert "1" in keys_of(hsm)
 
 
 class TestPublicKey:

@@ -315,12 +315,11 @@ def test_a_path_in_quotes_may_have_what_begins_a_comment(save):
 
     assert file.keystore.path == Path.cwd() / "build #1/keys.p12"
     assert [each.path.name for each in file.twin] == ["a #1", "b#2"]
-    assert not file.warnings
+    assert not file.ambiguous
 
 
 CAUSES = {
-    "+": "leave out the quotes",
-    "#": "put the path in quotes",
+    "#": "Put the value in quotes",
     "share": "only Windows can open",
     "encoding": "save the file as UTF-8",
 }
@@ -340,24 +339,6 @@ def test_an_error_names_what_was_read_otherwise(save, line, cause):
     assert CAUSES[cause] in refusal(save(line, "cp1252"))
 
 
-@pytest.mark.parametrize(
-    ("line", "cause"),
-    [
-        ("keystore = build #1/keys.p12", "#"),
-        ("keystore = build # 1/keys.p12", "#"),
-        ('key.b = p256 subject="CN=a + OU=b"', "+"),
-        (r"ca = \\server\share\ca.pem", "share"),
-        ("key.\u0152uvre = aes 256", "encoding"),
-        ("key.\xc3\xa4 = aes 256 # UTF-8 in a file with a \xe4", "encoding"),
-    ],
-)
-def test_a_line_that_is_read_otherwise_gets_a_warning(save, line, cause):
-    (warning,) = plan_of(properties=read_properties(save(f"# \u20ac\nkey.\xe4 = aes 128\n{line}", "cp1252"))).notes
-
-    assert "hsmbridge.properties, line 3: " in warning
-    assert CAUSES[cause] in warning
-
-
 def test_a_password_in_windows_1252_is_the_one_that_java_reads(save):
     ensure_jvm()
     file = save("user.app = pass\u20acword", "cp1252")
@@ -365,16 +346,6 @@ def test_a_password_in_windows_1252_is_the_one_that_java_reads(save):
     theirs.load(JClass("java.io.ByteArrayInputStream")(file.read_bytes()))
 
     assert read_properties(file).users == {"app": str(theirs["user.app"])}
-
-
-@pytest.mark.parametrize(("bits", "warnings"), [(32, 1), (104, 1), (112, 0)])
-def test_a_short_secret_gets_a_warning_with_its_unit(save, bits, warnings):
-    notes = plan_of(properties=read_properties(save(f"key.a = hmac {bits} extractable=false"))).notes
-
-    assert len(notes) == warnings
-    assert all(
-        each.endswith(f"{bits} bytes, write: key.a = generic-secret {8 * bits} extractable=false") for each in notes
-    )
 
 
 def test_a_key_that_stands_twice_names_both_lines(save):

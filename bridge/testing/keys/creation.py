@@ -23,13 +23,12 @@ from bridge.properties.settings import Properties
 from bridge.testing.keys.key import chain_of
 from bridge.twin.certificates import stored_certificates, with_ids
 from bridge.twin.creation import new_keys, put_objects
-from bridge.twin.declared import require_users, with_declared
+from bridge.twin.declared import refusals_of_short_secrets, require_users, with_declared
 from bridge.twin.differences import Differences
 from bridge.twin.imports import Imported
 from bridge.twin.issuing import with_issued_certificates
 from bridge.twin.keys import PlannedKey
 from bridge.twin.nodes import Node, Place
-from bridge.twin.summary import log_line
 
 __tracebackhide__ = True  # pytest would print the bytes of a key
 
@@ -50,6 +49,8 @@ def read_line(method: str, label: str, description: str, user: str) -> Propertie
     if list(properties.keys) != [label] or len(properties.lines) > 1:
         message = f"No line key.LABEL gives the label {label!r}: leave out its quotes, line breaks or outer blanks."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+    if properties.ambiguous:
+        raise properties.ambiguous[0].ambiguity_error()
     return replace(properties, environment_login=user)
 
 
@@ -79,7 +80,7 @@ def _secret_kind(value: bytes, secret_type: str) -> str:
     if secret_type not in _SECRET_TYPES:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"key_type takes one of {', '.join(_SECRET_TYPES)}. {_LOAD}")
 
-    kind = f"{secret_type} {8 * len(value)}"
+    kind = f"{secret_type} {8 * len(value)} bits"
     try:
         read_line("import_key", "label", kind, "")
     except HsmError:
@@ -145,11 +146,10 @@ def add_key(
 
 def _plan(hsm: Hsm, line: Properties, issuers: Sequence[PlannedKey]) -> list[PlannedKey]:
     """Return the secret key of a line, or the public and then the private key."""
-    differences = Differences()
     check = partial(require_kind, mode=hsm.mode, profile=hsm.profile)
-    keys = with_declared(issuers, line, Imported({}, {}), check, differences)
-    for warning in (*line.warnings, *differences.sentences()):
-        log_line(warning)
+    keys = with_declared(issuers, line, Imported({}, {}), check, Differences())
+    for refusal in refusals_of_short_secrets(keys, line, hsm.mode):
+        raise refusal
     return with_ids(keys[len(issuers) :])
 
 

@@ -39,7 +39,7 @@ from bridge.system.path_checks import exists
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.keys import PlannedKey
-from bridge.twin.plan import Plan, plan_of
+from bridge.twin.plan import Plan, plan_as_read, require_no_refusal
 
 _DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms=1)  # if the record has no shape
 
@@ -62,14 +62,14 @@ def make_ready(
         twin: the files and folders that describe production.
         properties: a file hsmbridge.properties. The paths that it chooses are those of another machine.
         ca_cert, ca_key: the CA that issues the cluster's certificate; see :func:`read_customer_ca`.
-        options: those of :func:`plan_of`.
+        options: those of :func:`plan_as_read`.
 
     Raises:
         HsmError: for invalid input, or ``ACTION_PROHIBITED`` for an existing cluster of another shape. In both cases
             nothing is created.
     """
     files = [absolute_path(strip_bom_and_newline(file)) for file in twin]
-    plan = plan_of(files, properties=read_properties(properties), **options)
+    plan = plan_as_read(files, properties=read_properties(properties), **options)
     require_fitting_files(plan.kms_keys)
     specified = _specified_options(plan, options, has_twin=bool(twin))
 
@@ -87,7 +87,9 @@ def make_ready(
 
     homes = Homes(home)
     if not (exists(aws_folder(home) / DATABASE) or homes.all()):
-        _first_users(plan)  # refuse an invalid login before the database is created
+        # Refuse before the database is created.
+        require_no_refusal(plan)
+        _first_users(plan)
 
     with closing(open_state(home)) as records:
         clusters = CloudHsm(records, homes, first_place(records))
@@ -97,7 +99,7 @@ def make_ready(
         if _has_had_cluster(first, homes, records):
             if properties and first and first.get("shape", _DEFAULT_SHAPE).get("properties") != shape["properties"]:
                 # Version 0.7.0 read a line key.1 in another way, and its volumes must still start.
-                earlier = plan_of(files, properties=replace(plan.properties, takes_nameless_key=False), **options)
+                earlier = plan_as_read(files, properties=replace(plan.properties, takes_nameless_key=False), **options)
                 shape["twin"] = _digest(earlier)
                 shape["properties"] = _digest_of_properties(earlier)
 
@@ -109,6 +111,7 @@ def make_ready(
                 declare(home / SERVICE, plan.properties.declarations)
             return
 
+        require_no_refusal(plan)
         users, saved = _first_users(plan)
         if first:
             abandon_cluster(clusters, now, first["cluster"])
