@@ -121,6 +121,11 @@ class KeyAuthority:
         return (issuer or Signer(key, subject, _identifier(key))).sign(builder)
 
 
+def is_test_ca(subject: bytes) -> bool:
+    """Return whether a subject, in DER, is that of a test CA."""
+    return _TITLE.encode() in subject
+
+
 def _identifier(key: PrivateKey) -> bytes:
     return x509.SubjectKeyIdentifier.from_public_key(cast(CertificatePublicKeyTypes, key.public_key())).digest
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+import os
+import re
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from bridge.client.tree import Tree
@@ -15,10 +17,18 @@ from bridge.system import IS_UNIX
 from bridge.system.path_checks import exists, is_file
 
 Files = Mapping[str, Path]
-"""By the field of :class:`Properties` that chooses a path. Variables and system properties are named after it."""
+"""By the field of :class:`Properties` that chooses a path. Variables and system properties are named after it.
+
+A further keystore file is ``keystore.NAME``.
+"""
 
 CERTIFICATE_FILES = {"keystore": "keystore.p12", "truststore": "truststore.p12", "ca": "ca.pem"}
 """Their names in a home. They hold no key, and work on any machine."""
+
+KEYSTORE_NAME = "[a-z0-9]+(?:-[a-z0-9]+)*"
+"""The NAME of a further keystore file. No two give the same variable or system property."""
+
+_FURTHER_KEYSTORE = re.compile(rf"(keystore\.(?!password\.){KEYSTORE_NAME})\.p12")
 
 LIBRARY = "pkcs11_library"
 SUNPKCS11 = "sunpkcs11_config"
@@ -35,9 +45,19 @@ else:
 LEFT_OUT = f"The PKCS#11 library and the configuration of SunPKCS11 are left out. {NO_LIBRARY}"
 
 
+def further_keystore(name: str) -> str:
+    """Return the name among the :data:`Files` for the line ``keystore.NAME``."""
+    return f"keystore.{name}"
+
+
+def file_name(name: str) -> str:
+    """Return the name in a home of one of the :func:`certificate_files`."""
+    return CERTIFICATE_FILES.get(name, f"{name}.p12")
+
+
 def variable_of(name: str) -> str:
     """Return the variable that names one of the :data:`Files`."""
-    return f"HSMBRIDGE_{name.upper()}"
+    return f"HSMBRIDGE_{name.upper()}".replace(".", "_").replace("-", "_")
 
 
 def variables_of(files: Files) -> dict[str, str]:
@@ -67,16 +87,23 @@ def read_options(home: Path, component: str) -> Entry:
     return dict(clusters[0].get("options", {}))
 
 
-def files_in_tree(tree: Tree) -> dict[str, Path]:
-    """Return the places of all files in a client tree. AWS's client has none of them, so none leads to production."""
-    names = {**CERTIFICATE_FILES, LIBRARY: "hsmbridge_pkcs11.so", SUNPKCS11: _SUNPKCS11_FILE}
+def files_in_tree(tree: Tree, of_home: Iterable[str] = ()) -> dict[str, Path]:
+    """Return the places in a client tree of the library's files, and of some :func:`certificate_files`.
+
+    AWS's client has none of them, so none leads to production.
+    """
+    names = {name: file_name(name) for name in of_home} | {LIBRARY: "hsmbridge_pkcs11.so", SUNPKCS11: _SUNPKCS11_FILE}
     return {name: tree.ca.with_name(file) for name, file in names.items()}
 
 
 def certificate_files(home: Path) -> dict[str, Path]:
-    """Return those of a home; none unless its properties have asked for them."""
+    """Return those of a home, with its further keystore files; none unless its properties have asked for them."""
     files = {name: home / file for name, file in CERTIFICATE_FILES.items()}
-    return files if all(is_file(file) for file in files.values()) else {}
+    if not all(is_file(file) for file in files.values()):
+        return {}
+
+    further = filter(None, map(_FURTHER_KEYSTORE.fullmatch, sorted(os.listdir(home))))
+    return files | {found[1]: home / found[0] for found in further}
 
 
 def library_files(home: Path, library: Path) -> dict[str, Path]:

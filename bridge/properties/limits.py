@@ -10,6 +10,9 @@ from bridge.properties.key_lines import declares_pair
 from bridge.properties.lines import Line
 from bridge.properties.settings import Properties
 
+MAX_KEYSTORES = 100
+"""Each further keystore file has a variable, and a process has little room for those."""
+
 
 def require_within_limits(lines: Sequence[tuple[str, Line]]) -> None:
     """Compare the lines, each with the field of its setting, with the largest HSM.
@@ -21,6 +24,7 @@ def require_within_limits(lines: Sequence[tuple[str, Line]]) -> None:
     def lines_of(name: str) -> list[Line]:
         return [line for field, line in lines if field == name]
 
+    _require(lines_of("keystores"), MAX_KEYSTORES, "further keystore files", "A home")
     _require(lines_of("users"), MAX_USERS, "users")
     _require(lines_of("keys"), MAX_KEYS, "keys")
 

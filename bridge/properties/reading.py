@@ -154,8 +154,10 @@ def _add(values: dict[str, Any], field: str, entry: Entry) -> None:
 def _field_of(line: Line) -> str:
     written, value = line.split()
     key = unescaped(with_slashes(written))
-    # The second spelling is that of the system properties.
-    field = _FIELDS.get(_stem(key)) or _FIELDS.get(plain(key.replace(".", "")))
+    field = _FIELDS.get(_stem(key))
+    # The second spelling is that of the system properties, in which keystore.password is no further file.
+    if field in (None, "keystores"):
+        field = _FIELDS.get(plain(key.replace(".", ""))) or field
     if field is None:
         raise _unknown_key(line, key, has_value=bool(value.strip("= \t")))
     return field
@@ -196,6 +198,10 @@ def _require_consistent(properties: Properties) -> None:
             "environment-login is the name of a user, but no line user.NAME has it. Add one, or correct the name.",
             example or SETTINGS["users"].example,
         )
+
+    for name, chosen in properties.keystore_paths.items():
+        if chosen and name not in properties.keystores:
+            raise chosen.line.error("No line declares a keystore file of this name.", f"keystore.{name} = ITS_LABELS")
 
     if properties.hsm_type and properties.mode:
         try:

@@ -15,6 +15,7 @@ from bridge.production.declarations import Declarations, checked_reasons
 from bridge.production.judge import FailOn
 from bridge.properties import ambiguities
 from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
+from bridge.properties.keystore_lines import KeystoreLine, parse_keystore
 from bridge.properties.lines import Ambiguity, Line, Mistake, WrongStart, bare, shown, unescaped, unquoted, with_slashes
 from bridge.properties.option_values import label, user_name
 from bridge.properties.places import NamedPath, find_import, find_twin
@@ -169,7 +170,7 @@ def _store_password(entry: Entry) -> str:
 
 
 def _chosen_path(entry: Entry) -> NamedPath | None:
-    if entry.path.lower() in TRUE_WORDS:
+    if entry.path.lower() in ("", *TRUE_WORDS):
         return None
     if _NO_PATH.search(entry.path) or not entry.path.isprintable():
         raise Mistake("This takes the path of a file, without placeholders or `=`. It begins in the working directory.")
@@ -186,7 +187,9 @@ def _folder(entry: Entry) -> NamedPath:
 
 
 def _machine_file(key: str, path: str) -> Setting:
-    return Setting(key, _chosen_path, f"{key} = {path}", needs_files=True, ambiguities=ambiguities.in_paths)
+    return Setting(
+        key, _chosen_path, f"{key.replace('NAME', 'tls')} = {path}", needs_files=True, ambiguities=ambiguities.in_paths
+    )
 
 
 def _password_of(key: str) -> Setting:
@@ -266,6 +269,19 @@ class Properties:
             ambiguities=ambiguities.in_label_of_key,
         ),
     ] = field(default_factory=dict)
+    keystores: Annotated[
+        Mapping[str, KeystoreLine],
+        Setting(
+            "keystore.NAME",
+            lambda entry: parse_keystore(entry.line, entry.name, entry.value),
+            "keystore.tls = receipts",
+            needs_files=True,
+            ambiguities=ambiguities.in_labels,
+        ),
+    ] = field(default_factory=dict)
+    keystore_paths: Annotated[Mapping[str, NamedPath | None], _machine_file("keystore-path.NAME", "target/tls.p12")] = (
+        field(default_factory=dict)
+    )
     jce: Annotated[
         Options,
         Setting(

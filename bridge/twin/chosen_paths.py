@@ -10,7 +10,16 @@ import os
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-from bridge.client.machine_files import CERTIFICATE_FILES, LIBRARY, SUNPKCS11, Files, property_of, variable_of
+from bridge.client.machine_files import (
+    CERTIFICATE_FILES,
+    LIBRARY,
+    SUNPKCS11,
+    Files,
+    file_name,
+    further_keystore,
+    property_of,
+    variable_of,
+)
 from bridge.engine import HsmError, ReturnCode
 from bridge.properties.lines import escaped
 from bridge.properties.places import NamedPath
@@ -30,14 +39,24 @@ _MARK_BYTES = 64
 def chosen_paths(properties: Properties) -> dict[str, NamedPath]:
     """Return the paths that a file chooses, by the names of :data:`Files`."""
     paths = {name: getattr(properties, name) for name in (*CERTIFICATE_FILES, LIBRARY, SUNPKCS11)}
+    paths |= {further_keystore(name): path for name, path in properties.keystore_paths.items()}
     return {name: path for name, path in paths.items() if path}
+
+
+def _key_of(name: str) -> str:
+    """Return the key of the line that chooses a file's path."""
+    return SETTINGS[name].key if name in SETTINGS else name.replace(".", "-path.")
+
+
+def _example_of(name: str) -> str:
+    return SETTINGS[name].example if name in SETTINGS else f"{_key_of(name)} = target/{file_name(name)}"
 
 
 def shared_path_error(name: str, chosen: NamedPath) -> HsmError:
     """Return the refusal of a path that processes with different HSMs would share."""
     return chosen.line.error(
         f"Tests that run in parallel cannot share {chosen.path}, because each process has its own HSM. "
-        f"Write `{SETTINGS[name].key} =` without a path, and name ${{{property_of(name)}}} in your configuration "
+        f"Write `{_key_of(name)} =` without a path, and name ${{{property_of(name)}}} in your configuration "
         f"({variable_of(name)} under pytest). Or run the tests in one process at a time, "
         "as you must if java.security names the file.",
         code=ReturnCode.ACTION_PROHIBITED,
@@ -66,9 +85,9 @@ class ChosenPaths:
 
     def _reserve(self, name: str, chosen: NamedPath) -> None:
         if any(self._chosen[other].path == chosen.path for other in self._marks):
-            raise chosen.line.error("Another line has the same path. Each file needs its own.", SETTINGS[name].example)
+            raise chosen.line.error("Another line has the same path. Each file needs its own.", _example_of(name))
         if is_dir(chosen.path):
-            raise chosen.line.error(f"{chosen.path} is a folder. Add the name of a file.", SETTINGS[name].example)
+            raise chosen.line.error(f"{chosen.path} is a folder. Add the name of a file.", _example_of(name))
 
         mark = chosen.path.with_name(f".{chosen.path.name}.hsmbridge")
         try:
@@ -192,9 +211,9 @@ def _fingerprint(path: Path) -> bytes:
 
 def _foreign_file_error(name: str, chosen: NamedPath) -> HsmError:
     cause = f"hsmbridge writes a file to this path, but {chosen.path} exists, and is not its own."
-    if name in CERTIFICATE_FILES:
+    if name not in (LIBRARY, SUNPKCS11):
         cause += f" To use its keys and certificates, add `import.{escaped(chosen.path.as_posix())} = ITS_PASSWORD`."
-    example = f"{SETTINGS[name].key} = target/hsmbridge/{chosen.path.name}"
+    example = f"{_key_of(name)} = target/hsmbridge/{chosen.path.name}"
     return chosen.line.error(f"{cause} Choose another path here.", example)
 
 
@@ -207,4 +226,4 @@ def _unwritable(name: str, chosen: NamedPath, error: OSError) -> HsmError:
         return chosen.line.error(cause, code=ReturnCode.FUNCTION_FAILED)
 
     cause = f"{chosen.path} cannot be written ({error.strerror}). Choose another path."
-    return chosen.line.error(cause, SETTINGS[name].example, ReturnCode.FUNCTION_FAILED)
+    return chosen.line.error(cause, _example_of(name), ReturnCode.FUNCTION_FAILED)

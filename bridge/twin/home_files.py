@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import ssl
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from bridge.client.machine_files import CERTIFICATE_FILES, write_options
+from bridge.importing.certificates import Certificate
 from bridge.importing.entries import unique_names
 from bridge.store.disk.layout import C_FILE, CONFIG_FILE
 from bridge.store.disk.private_files import replace_file
-from bridge.twin.certificates import KEYSTORE
 from bridge.twin.issuing import authority_of
 from bridge.twin.keys import PlannedKey
 from bridge.twin.keystore_file import keystore_file, trust_store
+from bridge.twin.keystores import TEST_CA, keystores_of, password_of, roots_of
 from bridge.twin.plan import Plan
 
 
@@ -24,10 +25,14 @@ def write_home_files(home: Path, plan: Plan, keys: Sequence[PlannedKey]) -> None
         OSError: if the home cannot be written.
     """
     properties = plan.properties
-    if plan.is_twin and any(each.chain for each in keys):
-        replace_file(home / KEYSTORE, keystore_file(keys, trusted={}))
+    for name, chains in keystores_of(keys, plan.trusted, properties, is_twin=plan.is_twin).items():
+        replace_file(home / name, keystore_file(chains, password_of(name, properties)))
+
     if properties.wants_files:
-        _write_certificate_files(home, plan, keys)
+        roots = {Certificate(authority_of(properties, keys).certificate): TEST_CA} | roots_of(keys, plan.trusted)
+        by_alias = dict(zip(unique_names(roots.values()), roots, strict=True))
+        replace_file(home / CERTIFICATE_FILES["truststore"], trust_store(by_alias, properties.truststore_password))
+        replace_file(home / CERTIFICATE_FILES["ca"], in_pem(roots))
 
     if properties.jce:
         write_options(home / CONFIG_FILE, properties.jce)
@@ -35,22 +40,6 @@ def write_home_files(home: Path, plan: Plan, keys: Sequence[PlannedKey]) -> None
         write_options(home / C_FILE, properties.pkcs11)
 
 
-def _write_certificate_files(home: Path, plan: Plan, keys: Sequence[PlannedKey]) -> None:
-    """Write the keystore, and all that a client must trust: the test CA, and the roots of imported certificates."""
-    properties = plan.properties
-    aliases = {authority_of(properties, keys).certificate: "test-ca"}
-    for alias, certificate in plan.trusted.items():
-        aliases.setdefault(certificate.der, alias)
-    # A root is called after its own key, not after one that it has issued.
-    for each in sorted(keys, key=lambda each: 0 if each.certificate is None else len(each.chain)):
-        if each.chain:
-            aliases.setdefault(each.chain[-1].der, each.key.label)
-    roots = dict(zip(unique_names(map(str.lower, aliases.values())), aliases, strict=True))
-
-    contents = {
-        "keystore": keystore_file(keys, plan.trusted, properties.keystore_password),
-        "truststore": trust_store(roots, properties.truststore_password),
-        "ca": "".join(map(ssl.DER_cert_to_PEM_cert, aliases)).encode(),
-    }
-    for name, content in contents.items():
-        replace_file(home / CERTIFICATE_FILES[name], content)
+def in_pem(certificates: Iterable[Certificate]) -> bytes:
+    """Return the content of a PEM file."""
+    return "".join(ssl.DER_cert_to_PEM_cert(each.der) for each in certificates).encode()

@@ -1,6 +1,7 @@
 """Write PKCS#12 files that hold only certificates. No library here does that without a JVM.
 
 They are not encrypted. Without a password they have no MAC either, and so open with whatever password a program has.
+Entries can be added to any PKCS#12 file: they become a further part of it, and its earlier parts stay as they are.
 """
 
 from __future__ import annotations
@@ -9,11 +10,23 @@ import hashlib
 import hmac
 import secrets
 from collections.abc import Mapping, Sequence
+from functools import cache
 
-from bridge.der import EXPLICIT_0, INTEGER, NULL, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
+from bridge.der import (
+    EXPLICIT_0,
+    INTEGER,
+    NULL,
+    OCTET_STRING,
+    SEQUENCE,
+    encode_identifier,
+    encode_value,
+    items,
+    octets,
+    parts,
+    to_der,
+)
 from bridge.importing.certificates import Certificate
 from bridge.importing.pkcs12_kdf import MAC, derive
-from bridge.twin.keys import PlannedKey
 
 _SET = 0x31
 _UTF8_STRING = 0x0C
@@ -36,12 +49,15 @@ _SHA256 = "2.16.840.1.101.3.4.2.1"
 _SALT_BYTES = 20
 _ITERATIONS = 2048
 
+_identifier = cache(encode_identifier)
 
-def keystore_file(keys: Sequence[PlannedKey], trusted: Mapping[str, Certificate], password: str = "") -> bytes:
-    """Return a CloudHSM keystore file with the chains of keys, as the provider's ``KeyStoreFile`` describes it."""
-    chains: dict[str, Sequence[Certificate]] = {alias: [each] for alias, each in trusted.items()}
-    chains |= {each.key.label: each.chain for each in keys if each.chain}
 
+def keystore_file(chains: Mapping[str, Sequence[Certificate]], password: str, onto: bytes = b"") -> bytes:
+    """Return a CloudHSM keystore file with chains by their aliases, as the provider's ``KeyStoreFile`` describes it.
+
+    Args:
+        onto: a file that lacks these aliases, and that the password opens. It stays without one if it has none.
+    """
     entries = {}
     for label, chain in chains.items():
         name = label.encode(errors="backslashreplace").hex()
@@ -49,39 +65,56 @@ def keystore_file(keys: Sequence[PlannedKey], trusted: Mapping[str, Certificate]
         entries |= {f"{name}.{number}": issuer.der for number, issuer in enumerate(chain[1:], 1)}
 
     mark = _attribute(_DESCRIPTION, encode_value(_UTF8_STRING, _MARK))
-    return _file([_bag(name, der, mark) for name, der in entries.items()], password)
+    return _file(_bags(entries, mark), password, onto)
 
 
-def trust_store(certificates: Mapping[str, bytes], password: str) -> bytes:
-    """Return a file with certificates by their aliases, each of which the JDK trusts."""
-    return _file([_bag(alias, der) for alias, der in certificates.items()], password)
+def trust_store(certificates: Mapping[str, Certificate], password: str, onto: bytes = b"") -> bytes:
+    """Return a file with certificates by their aliases, each of which the JDK trusts; see :func:`keystore_file`."""
+    return _file(_bags({alias: each.der for alias, each in certificates.items()}), password, onto)
 
 
-def _file(bags: Sequence[bytes], password: str) -> bytes:
-    content = encode_value(SEQUENCE, _typed(_DATA, encode_value(SEQUENCE, *bags)))
+def _file(bags: Sequence[bytes], password: str, onto: bytes) -> bytes:
+    safes = []
+    iterations = _ITERATIONS if password else 0
+    if onto:
+        _version, auth_safe, *mac_data = items(to_der(onto))
+        _content_type, earlier = items(auth_safe)
+        safes = parts(to_der(octets(earlier)))
+        # The password must not become easier to guess.
+        iterations = max([_ITERATIONS, *items(mac_data[0])[2:]]) if mac_data else 0
 
-    parts = [encode_value(INTEGER, bytes([_PFX_VERSION])), _typed(_DATA, content)]
-    if password:
-        parts.append(_mac_data(content, password))
-    return encode_value(SEQUENCE, *parts)
+    content = encode_value(SEQUENCE, *safes, _typed(_DATA, encode_value(SEQUENCE, *bags)))
+    fields = [_integer(_PFX_VERSION), _typed(_DATA, content)]
+    if iterations:
+        fields.append(_mac_data(content, password, iterations))
+    return encode_value(SEQUENCE, *fields)
 
 
-def _mac_data(content: bytes, password: str) -> bytes:
+def _mac_data(content: bytes, password: str, iterations: int) -> bytes:
     salt = secrets.token_bytes(_SALT_BYTES)
-    key = derive(hashlib.sha256, MAC, f"{password}\0", salt, _ITERATIONS, hashlib.sha256().digest_size)
+    key = derive(hashlib.sha256, MAC, f"{password}\0", salt, iterations, hashlib.sha256().digest_size)
 
     algorithm = encode_value(SEQUENCE, encode_identifier(_SHA256), NULL)
     digest_info = encode_value(SEQUENCE, algorithm, encode_value(OCTET_STRING, hmac.digest(key, content, "sha256")))
-    iterations = encode_value(INTEGER, _ITERATIONS.to_bytes(2))
-    return encode_value(SEQUENCE, digest_info, encode_value(OCTET_STRING, salt), iterations)
+    return encode_value(SEQUENCE, digest_info, encode_value(OCTET_STRING, salt), _integer(iterations))
 
 
-def _bag(name: str, certificate: bytes, *marks: bytes) -> bytes:
-    friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be", "surrogatepass")))
+def _integer(number: int) -> bytes:
+    return encode_value(INTEGER, number.to_bytes(number.bit_length() // 8 + 1))
+
+
+def _bags(certificates: Mapping[str, bytes], *marks: bytes) -> list[bytes]:
+    """Encode each certificate once: an issuer stands in the chains of all pairs below it."""
+    kind = encode_identifier(_CERTIFICATE_BAG)
     trusted = _attribute(_TRUSTED_KEY_USAGE, encode_identifier(_ANY_USAGE))
-    value = encode_value(EXPLICIT_0, _typed(_X509_CERTIFICATE, certificate))
-    attributes = encode_value(_SET, *sorted([friendly_name, trusted, *marks]))
-    return encode_value(SEQUENCE, encode_identifier(_CERTIFICATE_BAG), value, attributes)
+    values = {der: encode_value(EXPLICIT_0, _typed(_X509_CERTIFICATE, der)) for der in set(certificates.values())}
+
+    bags = []
+    for name, der in certificates.items():
+        friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be", "surrogatepass")))
+        attributes = encode_value(_SET, *sorted([friendly_name, trusted, *marks]))
+        bags.append(encode_value(SEQUENCE, kind, values[der], attributes))
+    return bags
 
 
 def _typed(kind: str, content: bytes) -> bytes:
@@ -92,4 +125,4 @@ def _typed(kind: str, content: bytes) -> bytes:
 
 
 def _attribute(kind: str, value: bytes) -> bytes:
-    return encode_value(SEQUENCE, encode_identifier(kind), encode_value(_SET, value))
+    return encode_value(SEQUENCE, _identifier(kind), encode_value(_SET, value))

@@ -30,6 +30,7 @@ from bridge.twin.files import read_outputs
 from bridge.twin.imports import passwords_of, read_imports
 from bridge.twin.key_files import given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys, require_room_for_keys
+from bridge.twin.keystores import require_pairs_of_keystores
 from bridge.twin.kms import PlannedKmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs, give_owners
@@ -177,6 +178,7 @@ def _all_keys(
     keys = with_ids(with_declared(of_twin, properties, imported, check, differences))
 
     require_room_for_keys(keys, profile)
+    require_pairs_of_keystores(keys, properties)
     differences.refusals += refusals_of_short_secrets(keys, properties, mode)
     note_missing_certificates(keys, hsm_type, properties, differences)
     return keys, imported.trusted

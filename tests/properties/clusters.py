@@ -2,12 +2,15 @@
 
 import json
 from contextlib import closing
+from dataclasses import fields, is_dataclass
 from pathlib import Path
 
 import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError
+from bridge.properties.lines import Line
+from bridge.properties.options import Options
 from bridge.testing.hsm import TemporaryHsm
 
 
@@ -25,6 +28,19 @@ def list_pairs(**ids):
         {"attributes": {"label": label, "id": ids[label], "key-type": "ec", "curve": "secp256r1"}} for label in ids
     ]
     Path("resources/keys.json").write_text(json.dumps({"matched_keys": pairs}))
+
+
+def meaning(value):
+    """Return what a file says, without its lines."""
+    if isinstance(value, Line | Options):
+        return None
+    if is_dataclass(value):
+        return [meaning(getattr(value, each.name)) for each in fields(value)]
+    if isinstance(value, dict):
+        return {name: meaning(each) for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return list(map(meaning, value))
+    return value
 
 
 def refusal(file):

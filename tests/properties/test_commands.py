@@ -27,6 +27,7 @@ user.batch = other-password
 key.receipts = rsa 2048
 key.data = aes 256 owner=batch
 keystore-password = changeit
+keystore.for-tls = receipts
 ca = target/ca.pem
 configure-jce = --enable-ecdh-without-kdf
 configure-pkcs11 = --enable-certificate-storage
@@ -48,6 +49,7 @@ def test_each_user_of_init_has_the_files_password_and_options_override(save, tmp
     assert f"Created 2 HSMs in {home}" in made.stdout
     assert "export HSM_USER=orders" in made.stdout
     assert "export HSMBRIDGE_KEYSTORE=" in made.stdout
+    assert f"export HSMBRIDGE_KEYSTORE_FOR_TLS={home}/keystore.for-tls.p12" in made.stdout
     listed = answer(run(home, {"HSM_USER": "batch", "HSM_PASSWORD": "other-password"}, "key", "list"))
     assert {each["attributes"]["label"] for each in listed["matched_keys"]} == {"data", "receipts:Public"}
 
@@ -75,7 +77,7 @@ def test_jarsigner_signs_with_the_files_of_init(save, tmp_path):
 def test_init_creates_nothing_from_a_file_with_a_mistake(save, tmp_path, line):
     made = run(tmp_path / "home", ADMIN, "init", "--properties", save(FILE + line))
 
-    assert "hsmbridge.properties, line 11: " in made.stderr
+    assert "hsmbridge.properties, line 12: " in made.stderr
     assert not (tmp_path / "home").exists()
 
 
@@ -92,6 +94,7 @@ def test_the_container_hands_the_files_out_with_its_login_and_its_tree(save, tmp
         """trap 'hsmbridge aws --stop' EXIT; login=$(hsmbridge aws login); eval "$login"
         hsmbridge aws login --format env
         cmp "$HSMBRIDGE_KEYSTORE" tree/etc/keystore.p12
+        cmp "$HSMBRIDGE_KEYSTORE_FOR_TLS" tree/etc/keystore.for-tls.p12
         keytool -J-cp -J"$(hsmbridge jar)" -addprovider CloudHSM -storetype CloudHSM -list \
             -keystore "$HSMBRIDGE_KEYSTORE" -storepass changeit -alias receipts -v""",
     )
@@ -101,6 +104,7 @@ def test_the_container_hands_the_files_out_with_its_login_and_its_tree(save, tmp
 
     assert "Certificate chain length: 2" in printed
     assert "\nHSM_USER=orders\nHSM_PASSWORD=test-password\n" in printed
+    assert "\nHSMBRIDGE_KEYSTORE_FOR_TLS=/opt/cloudhsm/etc/keystore.for-tls.p12\n" in printed
     assert "\nHSMBRIDGE_SUNPKCS11_CONFIG=/opt/cloudhsm/etc/sunpkcs11.cfg\n" in printed
     assert '"/opt/cloudhsm/etc/hsmbridge_pkcs11.so"' in Path("tree/etc/sunpkcs11.cfg").read_text()
     assert Path("tree/etc/hsmbridge_pkcs11.so").samefile("tree/lib/libcloudhsm_pkcs11.so")
@@ -115,6 +119,8 @@ def test_a_volume_starts_again_with_the_same_keys_and_refuses_others(save, tmp_p
 
     with pytest.raises(HsmError, match="was created with --properties of content"):
         make_ready(home, properties=str(save(FILE.replace(" owner=batch", ""))))
+    with pytest.raises(HsmError, match="was created with --properties of content"):
+        make_ready(home, properties=str(save(f"{FILE}keystore.other = receipts")))
 
 
 def test_a_volume_of_version_0_7_starts_although_its_key_1_is_random(save, tmp_path):

@@ -1,6 +1,7 @@
 """The manual's page of settings has all of them, the names in it exist, and its examples do what it says."""
 
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,7 @@ from bridge.properties.settings import NO_PROPERTIES, SETTINGS
 from bridge.testing.fixture_options import OPTIONS
 from bridge.testing.hsm import TemporaryHsm
 from bridge.twin.plan import plan_of
-from properties.clusters import certificates_of, keys_of, list_pairs
+from properties.clusters import certificates_of, keys_of, list_pairs, meaning
 from support.docs.pages import block, prose_of, text_of
 
 PAGE = "docs/reference/settings.md"
@@ -61,9 +62,9 @@ def test_the_defaults_are_those_of_the_code():
 
 
 def test_the_largest_number_of_hsms_is_that_of_the_code():
-    meaning, _ = lines()["hsms"]
+    text, _ = lines()["hsms"]
 
-    assert meaning.endswith(f"1 to {MAX_HSMS}")
+    assert text.endswith(f"1 to {MAX_HSMS}")
 
 
 def test_the_list_has_all_keys_that_ask_for_files():
@@ -114,7 +115,7 @@ def test_init_has_each_option_that_is_not_only_for_the_container():
     options = {name for option in init.params for name in option.opts}
     missing = [option for option, _, _ in container_options() if name_in(option) not in options]
 
-    assert missing == [option for option, _, meaning in container_options() if "container only" in meaning]
+    assert missing == [option for option, _, text in container_options() if "container only" in text]
 
 
 def test_the_example_file_gives_its_users_their_keys(save):
@@ -175,6 +176,17 @@ def test_a_pair_of_a_twin_has_no_certificate_without_a_line(save):
 
     assert "declared" in certificates
     assert "receipts" not in certificates
+
+
+def test_each_ambiguous_line_has_two_spellings_that_differ(save):
+    table = entries(section("A line that can mean two things"), "refused", "write", "or, for the other meaning")
+
+    assert table != []
+    for cells in table:
+        refused, likelier, other = (read_properties(save(cell.strip("`"))) for cell in cells)
+        assert (len(refused.ambiguous), len(likelier.ambiguous), len(other.ambiguous)) == (1, 0, 0)
+        assert meaning(other) != meaning(likelier)
+        assert meaning(other) == meaning(replace(refused, ambiguous=[]))
 
 
 def test_the_example_of_a_password(save):

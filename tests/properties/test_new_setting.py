@@ -78,6 +78,7 @@ EFFECTS = {
     "certificates": Effect(
         'certificate.legacy = subject="CN=Legacy"', lambda made: "CN=Legacy" in made.subjects("keystore.p12", "keys")
     ),
+    "keystores": Effect("keystore.old = legacy", lambda made: len(made.subjects("keystore.old.p12", "keys")) == 2),
     "jce": Effect(
         "configure-jce = --enable-ecdh-without-kdf",
         lambda made: read_options(made.home, "jce") == {"enable_ecdh_without_kdf": True},
@@ -94,6 +95,7 @@ EFFECTS = {
 
 OF_NO_CLUSTER = {
     "keystore",
+    "keystore_paths",
     "truststore",
     "ca",
     "pkcs11_library",

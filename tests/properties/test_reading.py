@@ -1,6 +1,5 @@
 """The file is read as people type and save it, and a mistake gets its line, its cause and an example."""
 
-from dataclasses import fields, is_dataclass
 from pathlib import Path
 
 import pytest
@@ -10,11 +9,11 @@ from jpype import JClass
 
 from bridge.engine import HsmError
 from bridge.jvm.host import ensure_jvm
-from bridge.properties.lines import Line, lines_of, unescaped
-from bridge.properties.options import Options
+from bridge.properties.lines import lines_of, unescaped
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import SETTINGS
 from bridge.twin.plan import plan_of
+from properties.clusters import meaning
 from support.encodings import UNREAD_UNICODE, in_unread_unicode
 
 FILE = """mode = fips
@@ -31,19 +30,6 @@ fail-on = fails
 key.Schlüssel = ec secp256r1 subject="CN=Müller"
 keystore = target/keys.p12
 """
-
-
-def meaning(value):
-    """Return what a file says, without its lines."""
-    if isinstance(value, Line | Options):
-        return None
-    if is_dataclass(value):
-        return [meaning(getattr(value, each.name)) for each in fields(value)]
-    if isinstance(value, dict):
-        return {name: meaning(each) for name, each in value.items()}
-    if isinstance(value, list | tuple):
-        return list(map(meaning, value))
-    return value
 
 
 def refusal(file):
@@ -160,6 +146,11 @@ def test_another_form_of_unicode_is_named(save, encoding):
         ("keystore =", "keystore = true"),
         ("certificate.* =", "certificate.* = true"),
         ("keystore = target/new.p12", r'keyStore = "target\new.p12" # for Jetty'),
+        ("keystore.tls = a, b", "KeyStore.TLS:a ,b, # for Kafka"),
+        ("keystore.tls = a, b", "key-store.tls\t=\t'a', \\\r\n  \"b\", a"),
+        ("keystore-password = changeit", "keystore.password = changeit"),
+        ("keystore-password = changeit", "KeyStore.Password = changeit"),
+        ("keystore.a = b\nkeystore-path.a = c/d.p12", "keystore.a = b\nkeystorePath.A = c\\d.p12 # here"),
         ("pkcs11-library = a.so", "pkcs11.library = a.so"),
         ("keystore-password = changeit", "key-store-password=changeit"),
         ("import.test/new keys.p12 = a", r"import.test\new keys.p12 = a"),

@@ -145,7 +145,7 @@ def _copy_machine_files(installation: Installation, home: Path) -> None:
     if not files:
         return
 
-    in_tree = files_in_tree(Tree(installation.prefix))
+    in_tree = files_in_tree(Tree(installation.prefix), files)
     with installation.writing():
         for name, file in files.items():
             installation.write_setting(in_tree[name], read(file, MAX_FILE_BYTES))

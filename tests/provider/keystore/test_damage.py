@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from bridge.importing.certificates import Certificate
 from bridge.jvm import find_jdk
 from bridge.twin.keystore_file import trust_store
 from provider.accounts import STORE_PASSWORD, write
@@ -39,7 +40,7 @@ def file_with_key(account: Any, alias: str, *, has_password: bool) -> tuple[Any,
     if has_password:
         return open_pkcs12(write(store)), chain
 
-    leaf, issuer = (bytes(each.getEncoded()) for each in chain)
+    leaf, issuer = (Certificate(bytes(each.getEncoded())) for each in chain)
     return open_pkcs12(trust_store({name(alias): leaf, f"{name(alias)}.1": issuer}, "")), chain
 
 

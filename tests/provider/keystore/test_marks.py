@@ -27,8 +27,8 @@ def test_key_entries_and_files_without_a_password_need_no_password(account, pass
 def test_keystore_of_a_properties_file_has_marks_and_its_trust_store_has_none(account):
     der = bytes(root().getEncoded())
 
-    assert has_marks(keystore_file([], {"a": Certificate(der)}, STORE_PASSWORD), None)
-    assert not has_marks(trust_store({"a": der}, STORE_PASSWORD))
+    assert has_marks(keystore_file({"a": [Certificate(der)]}, STORE_PASSWORD), None)
+    assert not has_marks(trust_store({"a": Certificate(der)}, STORE_PASSWORD))
 
 
 def test_trusted_certificate_has_a_mark_that_outlasts_a_stray_key(account):

@@ -159,7 +159,8 @@ def _declarations(plan: Plan) -> list[str]:
         json.dumps([each.key.label, each.key.owner, sorted(each.key.shared_with), _names(each)]) for each in plan.keys
     ]
     trusted = [hashlib.sha256(each.der).hexdigest() for each in plan.trusted.values()]
-    return [switches, str(plan.properties.wants_files), *keys, *trusted, *_as_written(plan.properties)]
+    keystores = [json.dumps([name, sorted(each.labels)]) for name, each in plan.properties.keystores.items()]
+    return [switches, str(plan.properties.wants_files), *keys, *trusted, *keystores, *_as_written(plan.properties)]
 
 
 def _as_written(properties: Properties) -> Iterator[str]:

@@ -24,8 +24,6 @@ from bridge.cli.session.cluster_addresses import customer_ca
 from bridge.cli.session.login_file import LOGIN_VARIABLES, first_login, unusable_lines
 from bridge.cli.terminal.files import base64_text, read
 from bridge.client.machine_files import (
-    LIBRARY,
-    SUNPKCS11,
     Files,
     certificate_files,
     files_in_tree,
@@ -63,7 +61,7 @@ _OVERRIDING = (
 )
 """Variables that override the printed ones, or conflict with them."""
 
-_IN_TREE = files_in_tree(Tree(Path(RULES["tree.prefix"])))
+_TREE = Tree(Path(RULES["tree.prefix"]))
 
 _NOT_IN_A_LINE = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029]")
 _NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
@@ -138,7 +136,7 @@ class Login(NamedTuple):
 
     @property
     def files(self) -> Files:
-        """The keystore file and the CA that the cluster's hsmbridge.properties has asked for."""
+        """The keystore files and the CA that the cluster's hsmbridge.properties has asked for."""
         return certificate_files(self.authority.parents[1]) if self.authority else {}
 
 
@@ -229,9 +227,8 @@ def _files_for_sh(files: Files) -> Iterator[str]:
         yield f"base64 -d >\"${variable_of(name)}\" <<'END'\n{base64.encodebytes(file.read_bytes()).decode()}END"
 
     if files:
-        for name in (LIBRARY, SUNPKCS11):
-            path = _IN_TREE[name].as_posix()
-            yield f"[ ! -e {path} ] || {POSIX.export(variable_of(name), path)}"
+        for name, file in files_in_tree(_TREE).items():
+            yield f"[ ! -e {file.as_posix()} ] || {POSIX.export(variable_of(name), file.as_posix())}"
 
 
 def _for_powershell(login: Login) -> Iterator[str]:
@@ -252,7 +249,7 @@ def _for_powershell(login: Login) -> Iterator[str]:
 
 def _for_env_file(login: Login) -> Iterator[str]:
     """Yield lines without quotes, which Docker, kubectl and GitHub Actions would treat as part of the value."""
-    in_tree = variables_of(_IN_TREE) if login.files else {}
+    in_tree = variables_of(files_in_tree(_TREE, login.files)) if login.files else {}
     for name, value in {**_variables_with_ca(login), **in_tree}.items():
         if _NOT_IN_A_LINE.search(value):
             raise HsmError(
