@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 import secrets
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -21,24 +19,22 @@ from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.state import open_state, state_strictness
 from bridge.cli.commands.aws.customer_ca import read_customer_ca
+from bridge.cli.commands.aws.digests import digest_of_properties, digest_of_twin
 from bridge.cli.commands.aws.model import FirstCluster, Shape, load_first_cluster, save_first_cluster
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.session.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import default_size, stated_strictness
-from bridge.engine.keys.material import encode
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.production.home_declarations import declare
 from bridge.properties.reading import read_properties
-from bridge.properties.settings import Properties
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import LOGIN, SERVICE
 from bridge.system.path_checks import exists
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
-from bridge.twin.keys import PlannedKey
 from bridge.twin.plan import Plan, plan_as_read, require_no_refusal
 
 _DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms=1)  # if the record has no shape
@@ -75,9 +71,9 @@ def make_ready(
 
     hsms = plan.hsms or default_size(stated_strictness() or state_strictness(home))
     plan = replace(plan, hsms=hsms)
-    shape = Shape(twin=_digest(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
+    shape = Shape(twin=digest_of_twin(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
     if properties:
-        shape["properties"] = _digest_of_properties(plan)
+        shape["properties"] = digest_of_properties(plan)
         specified |= {"properties", "hsm_type", "mode"}
 
     ca = read_customer_ca(ca_cert, ca_key)
@@ -100,8 +96,8 @@ def make_ready(
             if properties and first and first.get("shape", _DEFAULT_SHAPE).get("properties") != shape["properties"]:
                 # Version 0.7.0 read a line key.1 in another way, and its volumes must still start.
                 earlier = plan_as_read(files, properties=replace(plan.properties, takes_nameless_key=False), **options)
-                shape["twin"] = _digest(earlier)
-                shape["properties"] = _digest_of_properties(earlier)
+                shape["twin"] = digest_of_twin(earlier)
+                shape["properties"] = digest_of_properties(earlier)
 
             requested = {name: value for name, value in shape.items() if name in specified}
             if cluster_id:
@@ -146,52 +142,6 @@ def _has_had_cluster(first: FirstCluster | None, homes: Homes, records: Records)
     if first:
         return first["ready"]
     return bool(homes.all()) or any(records.scan(CLUSTER))
-
-
-def _digest_of_properties(plan: Plan) -> str:
-    return _digest(plan, *_declarations(plan)) or ""
-
-
-def _declarations(plan: Plan) -> list[str]:
-    """Return what the properties say beyond the entries of users and keys, but no password."""
-    switches = json.dumps([plan.properties.jce, plan.properties.pkcs11], sort_keys=True)
-    keys = [
-        json.dumps([each.key.label, each.key.owner, sorted(each.key.shared_with), _names(each)]) for each in plan.keys
-    ]
-    trusted = [hashlib.sha256(each.der).hexdigest() for each in plan.trusted.values()]
-    keystores = [json.dumps([name, sorted(each.labels)]) for name, each in plan.properties.keystores.items()]
-    return [switches, str(plan.properties.wants_files), *keys, *trusted, *keystores, *_as_written(plan.properties)]
-
-
-def _as_written(properties: Properties) -> Iterator[str]:
-    """Yield the other options of certificates as they are written, because a date such as +30d moves."""
-    for lines in (properties.keys, properties.certificates):
-        for label, line in lines.items():
-            for name in line.options.mended.keys() & {"purpose", "issuer", "not-before", "not-after"}:
-                yield json.dumps([label, line.options.mended[name]])
-
-
-def _names(key: PlannedKey) -> list[str]:
-    if key.certificate is None:
-        return []
-    subject = key.certificate.subject
-    return [subject.rfc4514_string() if subject else "", *(str(name.value) for name in key.certificate.names)]
-
-
-def _digest(plan: Plan, *further: str) -> str | None:
-    """Return a short hash of a twin's users and keys that does not depend on their order or layout."""
-    parts = [user.name for user in plan.users] + [json.dumps(key.node, sort_keys=True) for key in plan.keys]
-    parts += [json.dumps([key.arn, key.spec, key.state, sorted(key.aliases)]) for key in plan.kms_keys]
-
-    values = [key.value for key in plan.keys if key.file and key.value]
-    values += [key.given.value for key in plan.kms_keys if key.given]
-    parts += [hashlib.sha256(encode(value)).hexdigest() for value in values]
-    parts += further
-    if not parts:
-        return None
-
-    digest = hashlib.sha256(" ".join(sorted(parts)).encode()).hexdigest()
-    return f"of content {digest[:12]}"
 
 
 def _require_shape(home: Path, requested: Mapping[str, object], first: FirstCluster | None) -> None:
