@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from typing import cast
+from typing import Any, cast
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
@@ -54,13 +54,8 @@ class Signer:
         Raises:
             ValueError: if the certificate is not that of a CA.
         """
-        with warnings.catch_warnings(action="ignore"):  # of what keytool allows, such as C=Unknown
-            parsed = x509.load_der_x509_certificate(certificate)
-            subject = parsed.subject
-            extensions = {type(each.value): each.value for each in parsed.extensions}
-
-        constraints = extensions.get(x509.BasicConstraints)
-        if not (isinstance(constraints, x509.BasicConstraints) and constraints.ca):
+        _, subject, extensions = _parsed(certificate)
+        if not _is_of_ca(extensions):
             raise ValueError("not a CA")
 
         identifier = extensions.get(x509.SubjectKeyIdentifier)
@@ -103,8 +98,7 @@ class KeyAuthority:
 
         A CA without dates of its own has those of the test CA, so that it is valid whenever its certificates are.
         """
-        short_label = label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore")
-        subject = options.subject or common_name(short_label)
+        subject = _subject(label, options)
         usual = self._validity if options.is_ca else Validity.of(real_time.now(), LEAF_LIFE)
         purposes = options.purposes or _DEFAULT_PURPOSES
 
@@ -114,11 +108,61 @@ class KeyAuthority:
             # RFC 3161, section 2.3
             builder = builder.add_extension(x509.ExtendedKeyUsage(extended), PURPOSES["timeStamping"] in purposes)
 
-        local = subject_names(()) if PURPOSES["serverAuth"] in purposes else ()
-        if names := dict.fromkeys([*local, *options.names]):
+        if names := _names(options):
             builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
 
         return (issuer or Signer(key, subject, _identifier(key))).sign(builder)
+
+
+def _subject(label: str, options: CertificateOptions) -> x509.Name:
+    return options.subject or common_name(label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore"))
+
+
+def _names(options: CertificateOptions) -> list[x509.GeneralName]:
+    local = subject_names(()) if PURPOSES["serverAuth"] in (options.purposes or _DEFAULT_PURPOSES) else ()
+    return list(dict.fromkeys([*local, *options.names]))
+
+
+def differences_from(der: bytes, label: str, options: CertificateOptions) -> list[str]:
+    """Return clauses on how a pair's certificate differs from its options, except in its issuer.
+
+    A date such as +30d has moved since, so it only says whether the certificate should have expired.
+    """
+    try:
+        certificate, subject, extensions = _parsed(der)
+    except ValueError:
+        return ["is not one that hsmbridge issues"]
+
+    purposes = {each.dotted_string for each in extensions.get(x509.ExtendedKeyUsage, ())}
+    if _is_of_ca(extensions):
+        purposes.add(CA)
+
+    now = real_time.now()
+    start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    _, wanted_end = options.dates(now)
+    checks = {
+        f"has the subject {subject.rfc4514_string()}": subject != _subject(label, options),
+        "has other names": set(extensions.get(x509.SubjectAlternativeName, ())) != set(_names(options)),
+        "has other purposes": purposes != set(options.purposes or _DEFAULT_PURPOSES),
+        f"begins at {start:%Y-%m-%dT%H:%MZ}": isinstance(options.not_before, datetime) and start != options.not_before,
+        f"ends at {end:%Y-%m-%dT%H:%MZ}": (
+            end != wanted_end
+            if isinstance(options.not_after, datetime)
+            else (end <= now) != (wanted_end is not None and wanted_end <= now)
+        ),
+    }
+    return [clause for clause, differs in checks.items() if differs]
+
+
+def _parsed(der: bytes) -> tuple[x509.Certificate, x509.Name, dict[type, Any]]:
+    """Return a certificate with its subject, and its extensions by their types."""
+    with warnings.catch_warnings(action="ignore"):  # of what keytool allows, such as C=Unknown
+        parsed = x509.load_der_x509_certificate(der)
+        return parsed, parsed.subject, {type(each.value): each.value for each in parsed.extensions}
+
+
+def _is_of_ca(extensions: Mapping[type, Any]) -> bool:
+    return x509.BasicConstraints in extensions and bool(extensions[x509.BasicConstraints].ca)
 
 
 def is_test_ca(subject: bytes) -> bool:

@@ -43,7 +43,7 @@ Exit codes:
   0   done
   1   refused; the reason is on standard error, or in the JSON output
   2   wrong usage, or a missing password without a terminal
-  3   the daemon or server is not running, or `report --check` fails
+  3   the daemon or server is not running, `report --check` fails, or `update` has found a difference
   74  the output could not be written
   keytool, jarsigner and java return the exit code of the tool or program.
 {_ENVIRONMENT}"""

@@ -32,7 +32,7 @@ _FURTHER_KEYSTORE = re.compile(rf"(keystore\.(?!password\.){KEYSTORE_NAME})\.p12
 
 LIBRARY = "pkcs11_library"
 SUNPKCS11 = "sunpkcs11_config"
-_SUNPKCS11_FILE = "sunpkcs11.cfg"
+SUNPKCS11_FILE = "sunpkcs11.cfg"
 
 if IS_UNIX:
     NO_LIBRARY = (
@@ -92,7 +92,7 @@ def files_in_tree(tree: Tree, of_home: Iterable[str] = ()) -> dict[str, Path]:
 
     AWS's client has none of them, so none leads to production.
     """
-    names = {name: file_name(name) for name in of_home} | {LIBRARY: "hsmbridge_pkcs11.so", SUNPKCS11: _SUNPKCS11_FILE}
+    names = {name: file_name(name) for name in of_home} | {LIBRARY: "hsmbridge_pkcs11.so", SUNPKCS11: SUNPKCS11_FILE}
     return {name: tree.ca.with_name(file) for name, file in names.items()}
 
 
@@ -112,8 +112,8 @@ def library_files(home: Path, library: Path) -> dict[str, Path]:
     Raises:
         OSError: if the home cannot be written.
     """
-    replace_file(home / _SUNPKCS11_FILE, sunpkcs11_config(library))
-    return {LIBRARY: library, SUNPKCS11: home / _SUNPKCS11_FILE}
+    replace_file(home / SUNPKCS11_FILE, sunpkcs11_config(library))
+    return {LIBRARY: library, SUNPKCS11: home / SUNPKCS11_FILE}
 
 
 def sunpkcs11_config(library: Path) -> bytes:

@@ -10,7 +10,7 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import make_folder, replace_file
 from bridge.store.home.accepted_findings import set_accepted
 
-_FILE = Path("uses", "declared")
+DECLARED = Path("uses", "declared")
 
 
 def declare(folder: Path, declarations: Declarations) -> None:
@@ -19,13 +19,12 @@ def declare(folder: Path, declarations: Declarations) -> None:
     Raises:
         HsmError: if the folder cannot be written.
     """
-    if declarations == declared_in(folder):
-        return
-
     reasons = (declarations.accepted, declarations.expected, declarations.rejected)
     with translate_errors(folder):
-        make_folder(folder / _FILE.parent)
-        replace_file(folder / _FILE, json.dumps(list(map(dict, reasons))).encode())
+        if declarations != declared_in(folder):
+            make_folder(folder / DECLARED.parent)
+            replace_file(folder / DECLARED, json.dumps(list(map(dict, reasons))).encode())
+        # Also if nothing has changed: a killed process may have written only the first file.
         set_accepted(folder, declarations.accepted)
 
 
@@ -37,6 +36,6 @@ def declared_in(folder: Path) -> Declarations:
     """
     with translate_errors(folder):
         try:
-            return Declarations.of_file(*json.loads((folder / _FILE).read_bytes()))
+            return Declarations.of_file(*json.loads((folder / DECLARED).read_bytes()))
         except FileNotFoundError, NotADirectoryError:
             return Declarations()

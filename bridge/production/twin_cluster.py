@@ -61,13 +61,16 @@ def write_production(home: Path, production: Production) -> None:
     replace_file(home / TWIN, f"{production}\n".encode())
 
 
-def write_keys(home: Path, handles: Sequence[int]) -> None:
-    """Keep the handle of each key of a twin.
+def add_keys(home: Path, handles: Sequence[int]) -> None:
+    """Keep the handle of each key of a twin, after those that the home has.
 
     Raises:
         OSError: if the file cannot be written.
     """
-    replace_file(home / TWIN_KEYS, "".join(f"{handle}\n" for handle in handles).encode())
+    kept = _text_of(home / TWIN_KEYS).split()
+    lines = dict.fromkeys([*kept, *map(str, handles)])
+    if len(lines) > len(kept):
+        replace_file(home / TWIN_KEYS, "".join(f"{line}\n" for line in lines).encode())
 
 
 def with_twin(home: Path, observations: Mapping[Observation, int]) -> Counter[Observation]:

@@ -111,7 +111,7 @@ class Line:
 
 
 def _essence(text: str) -> str:
-    return re.sub(r"""[\s=:"'/\\]""", "", bare(text)).lower()
+    return re.sub(r"""[\s=:"'/\\]""", "", bare(text))
 
 
 def lines_of(file: Path, content: bytes) -> Iterator[Line]:

@@ -14,6 +14,9 @@ from bridge.spellings import nearest
 Options = Mapping[str, bool | str]
 """What switches write into ``options`` of a component's configuration file."""
 
+ENGINE_SWITCHES = dict(pair.split() for pair in rule_list("config.switches"))
+"""The settings of an HSM, by the options that stand for them."""
+
 _Table = dict[str, tuple[str, bool | str]]
 
 _CHOICES = {"default_retry_mode": choices("default_retry_mode"), "aes_key_wrap_mapping": KEY_WRAP_MAPPINGS}
@@ -61,12 +64,11 @@ def _unknown(component: str, switch: str) -> Mistake:
     return Mistake(f"{cause} The nearest is {meant}.", f"configure-{component} = {meant}")
 
 
-def jce_command_line(options: Options) -> str:
-    """Return the switches of ``configure-jce`` that write these options."""
-    return " ".join(switch for switch, option in _TABLES["jce"].items() if option in options.items())
+def command_line(component: str, options: Options) -> str:
+    """Return the switches of a component's tool that write these options."""
+    return " ".join(switch for switch, option in _TABLES[component].items() if option in options.items())
 
 
 def client_switches(*components: Options) -> ClientSwitches:
     """Return the options that the engine applies; each is on if any component has it."""
-    names = dict(pair.split() for pair in rule_list("config.switches"))
-    return ClientSwitches(**{names[key]: any(options.get(key) for options in components) for key in names})
+    return ClientSwitches(**{name: any(each.get(key) for each in components) for key, name in ENGINE_SWITCHES.items()})

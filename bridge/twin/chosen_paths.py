@@ -5,6 +5,7 @@ A mark lies beside each. Its lock keeps other processes from the path, and its c
 
 from __future__ import annotations
 
+import filecmp
 import hashlib
 import os
 from contextlib import ExitStack, suppress
@@ -28,7 +29,7 @@ from bridge.store.disk.private_files import write_new
 from bridge.system import real_time
 from bridge.system.files import is_held_open, is_removed, open_file, remove_open_file, replace
 from bridge.system.locks import try_lock
-from bridge.system.path_checks import is_dir
+from bridge.system.path_checks import is_dir, is_file
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 _HANDOVER_SECONDS = 3  # the process of the last JVM ends a moment after it
@@ -122,6 +123,23 @@ class ChosenPaths:
                 raise _unwritable(name, chosen, error) from None
         return {**files, **{name: chosen.path for name, chosen in self._chosen.items() if name in files}}
 
+    def renew(self, files: Files) -> list[Path]:
+        """Put files at those chosen paths that lack them, let them stay, and return these paths.
+
+        Raises:
+            HsmError: as :meth:`place`.
+        """
+        renewed = []
+        for name, chosen in self._chosen.items():
+            try:
+                if name in files and not _has(chosen.path, files[name]):
+                    self._put(name, files[name], chosen.path)
+                    self.keep()
+                    renewed.append(chosen.path)
+            except OSError as error:
+                raise _unwritable(name, chosen, error) from None
+        return renewed
+
     def _put(self, name: str, file: Path, path: Path) -> None:
         """Write the mark first, and the file in one step: what a killed process leaves at the path is still ours."""
         draft = _draft_of(path)
@@ -168,6 +186,10 @@ class ChosenPaths:
         """Remove the files, and give up their paths. On Windows, a file that is still open stays, with its mark."""
         with suppress(OSError), self._ends:  # the next process replaces a file that stays, or says why it cannot
             self._removals.close()
+
+
+def _has(path: Path, file: Path) -> bool:
+    return is_file(path) and filecmp.cmp(path, file, shallow=False)
 
 
 def _draft_of(path: Path) -> Path:

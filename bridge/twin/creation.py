@@ -18,7 +18,7 @@ from bridge.engine.model.profiles import PROFILES
 from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.engine.operations.new_keys import require_room
 from bridge.engine.state.storage import Transaction
-from bridge.production.twin_cluster import write_keys, write_production
+from bridge.production.twin_cluster import add_keys, write_production
 from bridge.properties.switches import client_switches
 from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
@@ -126,8 +126,8 @@ def fill(
         hsm.configure(**client_switches(plan.properties.jce)._asdict())
 
     with translate_errors(cluster.home):
-        if keys and plan.is_twin:
-            write_keys(cluster.home, [key.handle for key in keys])
+        if plan.is_twin:
+            add_keys(cluster.home, [key.handle for key in keys])
         if plan.production:
             write_production(cluster.home, plan.production)
         if plan.probed.refused:
@@ -154,10 +154,8 @@ def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Rol
 def new_keys(hsm: Hsm, planned: Sequence[PlannedKey], first_user: str, progress: Progress) -> list[HsmObject]:
     """Return planned keys with their values and handles. Those without an owner belong to ``first_user``."""
     keys = []
-    for key in keys_with_values(planned, hsm.now_ms()):
-        owner = key.owner or first_user
-        handle = hsm.next_handle()
-        keys.append(replace(key, handle=handle, owner=owner, shared_with=key.shared_with - {owner}))
+    for key in keys_with_values([each.with_owner(first_user) for each in planned], hsm.now_ms()):
+        keys.append(replace(key, handle=hsm.next_handle()))
         progress("Making keys", len(keys), len(planned))
     return keys
 

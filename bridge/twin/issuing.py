@@ -39,7 +39,7 @@ def require_issuers(keys: Sequence[PlannedKey], lines: Mapping[str, Line], diffe
     Raises:
         HsmError: ``ARGUMENTS_BAD`` with a line whose dates or issuer do not fit.
     """
-    private = _private_by_label(keys)
+    private = private_by_label(keys)
     for label, line in lines.items():
         options = private[label].certificate
         if options is None:
@@ -80,14 +80,17 @@ def is_ca(planned: PlannedKey) -> bool:
 
     if planned.certificate is not None:
         return planned.certificate.is_ca
+    if not planned.chain:
+        return False
     try:
-        Signer.of(cast(PrivateKey, planned.value), planned.chain[0].der)
-    except IndexError, ValueError:
+        Signer.of(cast(PrivateKey, planned.value or planned.key.key), planned.chain[0].der)
+    except ValueError:
         return False
     return True
 
 
-def _private_by_label(keys: Sequence[PlannedKey]) -> dict[str, PlannedKey]:
+def private_by_label(keys: Sequence[PlannedKey]) -> dict[str, PlannedKey]:
+    """Return the private keys that have a label."""
     return {each.key.label: each for each in keys if each.key.object_class is PRIVATE and each.key.label}
 
 
@@ -131,7 +134,7 @@ def with_issued_certificates(
         HsmError: as :func:`require_full_ml_dsa`.
     """
     keys = [replace(each, key=key) for each, key in zip(planned, objects, strict=True)]
-    private = _private_by_label(keys)
+    private = private_by_label(keys)
     wanted = [place for place, each in enumerate(keys) if each.certificate is not None]
 
     # An issuer needs its own chain first.

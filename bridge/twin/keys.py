@@ -79,6 +79,15 @@ class PlannedKey:
         """Whether it has a certificate, or will get one."""
         return bool(self.chain) or self.certificate is not None
 
+    def with_owner(self, default: str) -> PlannedKey:
+        """Return this key with an owner, who is not among the users who share it."""
+        key = self.key
+        if key.owner and key.owner not in key.shared_with:
+            return self
+
+        owner = key.owner or default
+        return replace(self, key=replace(key, owner=owner, shared_with=key.shared_with - {owner}))
+
     def with_id(self, key_id: bytes) -> PlannedKey:
         """Return this key with another ID."""
         return replace(self, key=replace(self.key, attributes={**self.key.attributes, Attribute.ID: key_id}))

@@ -58,6 +58,11 @@ def _no_such_pair(name: str, keystore: KeystoreLine, label: str, keys: Sequence[
     return line.error(f"{cause} Labels are case-sensitive, and have commas between them.", example)
 
 
+def further_keystores(properties: Properties) -> dict[str, Sequence[str]]:
+    """Return the labels of each further keystore file by its name in a home."""
+    return {file_name(further_keystore(name)): each.labels for name, each in properties.keystores.items()}
+
+
 def keystores_of(
     keys: Sequence[PlannedKey], trusted: Mapping[str, Certificate], properties: Properties, *, is_twin: bool
 ) -> dict[str, Chains]:
@@ -67,9 +72,9 @@ def keystores_of(
     files: dict[str, Chains] = {}
     if properties.wants_files:
         files[CERTIFICATE_FILES["keystore"]] = {alias: [each] for alias, each in trusted.items()} | of_keys
-    for name, keystore in properties.keystores.items():
-        files[file_name(further_keystore(name))] = {each: of_keys[each] for each in keystore.labels if each in of_keys}
-    if is_twin and of_keys:
+    for name, labels in further_keystores(properties).items():
+        files[name] = {label: of_keys[label] for label in labels if label in of_keys}
+    if is_twin and any(each.is_certified for each in keys):
         files[KEYSTORE] = of_keys
     return files
 

@@ -149,12 +149,13 @@ def test_tests_in_the_same_terminal_leave_the_home_alone(records):
     assert '"verdict": "empty"' in report
 
 
-def test_a_key_that_is_added_by_hand_encrypts(records):
+def test_a_key_that_an_update_has_added_encrypts(records):
     records.edit("src/main/java/com/example/records/RecordCipher.java", "records-key", "archive-key")
+    records.edit("src/test/resources/hsmbridge.properties", "key.records", f"{block('local-new-key').text}key.records")
     package(records)
 
     with developer_of(records) as developer:
-        developer.types(block("local-new-key").text)
+        block("local-update-output").assert_shows(developer.types(block("local-update").text))
         with developer.serves(f"{WITH_HSMBRIDGE}java -jar target/records.jar", TOMCAT_READY) as port:
             developer.types(at_port(port, block("local-store").text))
             block("local-record").assert_shows(developer.types(at_port(port, block("local-read").text)))

@@ -35,6 +35,8 @@ read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted
 The cluster is strict: it refuses what AWS is known to refuse. It has two HSMs, as AWS's client requires. With
 --as-aws=false it allows those calls, and only reports them. `hsmbridge strict` changes that later.
 
+If the file of --properties changes later, `hsmbridge update` adds what the home lacks.
+
 Example:
   hsmbridge init
   hsmbridge init --mode fips --hsms 3

@@ -327,7 +327,7 @@ def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session
     with session_without_login() as session:
         if not interactive_session():
             if only and setting(_ROLE).lower() != default.value:
-                login = _own_credentials(default, local_home())
+                login = own_credentials(default, local_home())
             else:
                 login = credentials(default, local_home())
             login.log_in(session)
@@ -367,7 +367,7 @@ def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None
     """
     with open_session(where or connection()) as session:
         home = home_of(where) if where else local_home()
-        login = _own_credentials(role, home)
+        login = own_credentials(role, home)
         login.log_in(session)
         yield session, login.name.lower()
 
@@ -419,7 +419,7 @@ def credentials(default: Role, home: Path | None, prefix: str = "") -> Credentia
                 ReturnCode.USER_NOT_LOGGED_IN,
                 f"This command needs a login: set {role_variable}, and {pin_variable} to user:password.",
             )
-        return _own_credentials(role, home)
+        return own_credentials(role, home)
 
     name, colon, password = pin.partition(":")
     if not name or not colon:
@@ -427,7 +427,7 @@ def credentials(default: Role, home: Path | None, prefix: str = "") -> Credentia
     return Credentials(role, name, encode_password(password))
 
 
-def _own_credentials(role: Role, home: Path | None) -> Credentials:
+def own_credentials(role: Role, home: Path | None) -> Credentials:
     """Return the login of admin or of a crypto user: from hsmbridge's variables, the kept login or a prompt."""
     if kept := kept_credentials(role, home):
         return kept

@@ -108,6 +108,22 @@ def write_login(path: Path, variables: Mapping[str, str], defaults: Mapping[str,
     _update_powershell(path)
 
 
+def add_to_login(file: Path, variables: Mapping[str, str]) -> list[str]:
+    """Append the variables that a saved login has no line for, and return their names.
+
+    Raises:
+        OSError: if it cannot be read or written.
+    """
+    saved = _load(file)
+    present = {line.name for line in saved.lines}
+    missing = [name for name in variables if name not in present]
+    if missing:
+        end = "\r\n" if "\r\n" in saved.text else "\n"
+        lines = [saved.text.removesuffix(end), *(POSIX.export(name, variables[name]) for name in missing)]
+        _store(file, "".join(line + end for line in lines), saved.encoding)
+    return missing
+
+
 def _script(shell: Shell, variables: Mapping[str, str], defaults: Mapping[str, str]) -> bytes:
     lines = [shell.export(name, value) for name, value in variables.items()]
     lines += [shell.export_default(name, value) for name, value in defaults.items()]

@@ -19,16 +19,26 @@ from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.client.machine_files import LIBRARY, Files, certificate_files, library_files, variables_of, write_options
 from bridge.cluster import Cluster
+from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import Strictness, default_size, new_cluster_strictness, record_finding
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.production.home_declarations import declare
+from bridge.properties.settings import NO_PROPERTIES
 from bridge.properties.switches import client_switches
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import C_FILE, KEYSTORE_PASSWORD, LOGIN, set_strictness
+from bridge.store.disk.layout import (
+    C_FILE,
+    KEYSTORE_PASSWORD,
+    LOGIN,
+    has_hsm,
+    not_empty_error,
+    option_for_home,
+    set_strictness,
+)
 from bridge.store.home.creation import staged_home
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import IS_UNIX
@@ -134,10 +144,14 @@ def make_home(
         HsmError: ``ACTION_PROHIBITED`` as :func:`require_no_home`; other codes for an unfit name, password or twin,
             and if the disk fails.
     """
+    if options.get("properties", NO_PROPERTIES).lines and has_hsm(home):
+        command = f"hsmbridge update{option_for_home(home)} --properties FILE"
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{not_empty_error(home).message} `{command}` adds what it lacks.")
+
     require_no_home(home)
     plan = plan_of(**options)
     if plan.kms_keys:
-        plan = _with_possible_kms_keys(plan)
+        plan = with_possible_kms_keys(plan)
 
     strictness = new_cluster_strictness()
     plan = replace(plan, hsms=plan.hsms or default_hsms or default_size(strictness))
@@ -261,7 +275,7 @@ def _machine_files(home: Path, plan: Plan, passphrase: str | None) -> Files:
     return files
 
 
-def _with_possible_kms_keys(plan: Plan) -> Plan:
+def with_possible_kms_keys(plan: Plan) -> Plan:
     """Check the KMS keys of a twin; without the packages for AWS's API, leave them out."""
     if not has_extra_aws():
         note = f"In the twin, KMS keys are left out: they need the packages that `{command_to_add('aws')}` installs."
@@ -279,7 +293,7 @@ def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
         from bridge.cli.session.twin_kms import add_kms_keys
 
         require_no_home(home)  # another process may have been quicker
-        add_kms_keys(default_home(), plan, passphrase)
+        add_kms_keys(default_home(), plan, lambda: passphrase)
 
 
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:

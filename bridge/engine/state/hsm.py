@@ -281,7 +281,12 @@ class State(Locking):
             "`hsmbridge cluster list` shows the HSMs of the cluster.",
         )
 
-    def _require_writable(self) -> None:
+    def require_writable(self) -> None:
+        """Refuse a user's change in limited-write mode.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED``.
+        """
         if self.membership.limited_write:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -325,7 +330,7 @@ class State(Locking):
                 self._apply(self._storage.changes_since(self.generation))
                 if entry is not None:
                     self._require_reachable()
-                    self._require_writable()
+                    self.require_writable()
 
                 yield transaction
 

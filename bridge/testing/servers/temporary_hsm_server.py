@@ -19,7 +19,7 @@ from bridge.production.judge import WITH_KEYS, FailOn
 from bridge.production.report_file import observations_from_json
 from bridge.properties.reading import read_properties
 from bridge.properties.settings import Properties
-from bridge.properties.switches import jce_command_line
+from bridge.properties.switches import command_line
 from bridge.server.threaded_daemon import prepare_process
 from bridge.system.process_privacy import forget_secrets
 from bridge.system.resources import allow_open_files
@@ -245,7 +245,7 @@ def _for_java(properties: Properties) -> Answer:
         "mode": properties.mode or "",
         "hsms": str(properties.hsms or ""),
         "twin": "\n".join(str(each.path) for each in properties.twin),
-        "configure_jce": jce_command_line(properties.jce),
+        "configure_jce": command_line("jce", properties.jce),
         **login,
         "wants_files": properties.wants_files,
         **Policy.of(properties).as_answer(),

@@ -20,7 +20,7 @@ from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.state import open_state, state_strictness
 from bridge.cli.commands.aws.customer_ca import read_customer_ca
 from bridge.cli.commands.aws.digests import digest_of_properties, digest_of_twin
-from bridge.cli.commands.aws.model import FirstCluster, Shape, load_first_cluster, save_first_cluster
+from bridge.cli.commands.aws.model import DEFAULT_SHAPE, FirstCluster, Shape, load_first_cluster, save_first_cluster
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.session.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
@@ -36,8 +36,6 @@ from bridge.system.path_checks import exists
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.plan import Plan, plan_as_read, require_no_refusal
-
-_DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms=1)  # if the record has no shape
 
 
 def make_ready(
@@ -93,7 +91,7 @@ def make_ready(
 
         first = load_first_cluster(records)
         if _has_had_cluster(first, homes, records):
-            if properties and first and first.get("shape", _DEFAULT_SHAPE).get("properties") != shape["properties"]:
+            if properties and first and first.get("shape", DEFAULT_SHAPE).get("properties") != shape["properties"]:
                 # Version 0.7.0 read a line key.1 in another way, and its volumes must still start.
                 earlier = plan_as_read(files, properties=replace(plan.properties, takes_nameless_key=False), **options)
                 shape["twin"] = digest_of_twin(earlier)
@@ -147,7 +145,7 @@ def _has_had_cluster(first: FirstCluster | None, homes: Homes, records: Records)
 def _require_shape(home: Path, requested: Mapping[str, object], first: FirstCluster | None) -> None:
     actual: dict[str, object] = {}
     if first:
-        actual = {**first.get("shape", _DEFAULT_SHAPE), "cluster_id": first["cluster"]}
+        actual = {**first.get("shape", DEFAULT_SHAPE), "cluster_id": first["cluster"]}
 
     for name, value in requested.items():
         if actual.get(name) == value:
@@ -158,10 +156,15 @@ def _require_shape(home: Path, requested: Mapping[str, object], first: FirstClus
             how = f"with {option} {actual[name]}, not {value or 'none'}"
         else:
             how = f"without {option}"
+        update = (
+            "`hsmbridge update --properties FILE` adds what it lacks. "
+            if name in ("properties", "twin") and "properties" in requested
+            else ""
+        )
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             f"The cluster in {printable(home)} was created {how}. Use the options of its first start, or none. "
-            "For a different cluster, use an empty volume or home.",
+            f"{update}For a different cluster, use an empty volume or home.",
         )
 
 

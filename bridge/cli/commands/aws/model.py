@@ -26,6 +26,8 @@ class FirstCluster(TypedDict):
     shape: NotRequired[Shape]  # missing if an earlier version created it
 
 
+DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms=1)  # if the record has no shape
+
 FIRST_CLUSTER = RecordKind[FirstCluster]("first-cluster")
 _NAME = "first-cluster"  # of the only record
 

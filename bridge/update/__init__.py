@@ -1,0 +1,1 @@
+"""Bring an existing home up to ``hsmbridge.properties``: add what it lacks, and name what differs."""

@@ -1,0 +1,130 @@
+"""Find a plan's keys in a cluster, and decide which of them are new."""
+
+from __future__ import annotations
+
+import hmac
+import json
+from collections import defaultdict, deque
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from bridge.engine import Attribute
+from bridge.engine.keys.attribute_rules import PUBLIC
+from bridge.engine.keys.material import PrivateKey, encode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.notations import FIELDS
+from bridge.twin.attributes import CHOSEN
+from bridge.twin.keys import PlannedKey
+from bridge.twin.material import kind_name
+from bridge.update.changes import Changes
+
+_COMPARED = {name: field for name, field in FIELDS.items() if field.attribute in (*CHOSEN, Attribute.TRUSTED)}
+
+_REMEDY = (
+    "`hsmbridge key set-attribute`, `key share` and `key unshare` change a key. For a new one, give the old one "
+    "another label, or delete it with `hsmbridge key delete`; of a pair, both halves. Then update again."
+)
+
+
+def matched_keys(planned: Sequence[PlannedKey], stored: Sequence[HsmObject], changes: Changes) -> list[PlannedKey]:
+    """Return the plan's keys as the cluster will have them, and name those that differ.
+
+    One that exists is the cluster's, and has its handle. One that cannot be added is left out.
+    """
+    found = _found(planned, stored)
+    pairs = defaultdict[object, list[int]](list)
+    for place, each in enumerate(planned):
+        pairs[each.pair].append(place)
+
+    keys = []
+    for places in pairs.values():
+        present = [(planned[place], found[place]) for place in places if place in found]
+        for each, key in present:
+            if clauses := list(_differences(each, key)):
+                changes.differs(f"The key {key.label!r} {'; it '.join(clauses)}.", _REMEDY)
+            if key.object_class is each.key.object_class:
+                keys.append(replace(each, key=key))
+
+        missing = [planned[place] for place in places if place not in found]
+        keys += _completing(missing, [key for _, key in present], changes) if present else missing
+    return keys
+
+
+def _found(planned: Sequence[PlannedKey], stored: Sequence[HsmObject]) -> dict[int, HsmObject]:
+    """Return the cluster's keys by their places in the plan. Of several with one label, one that fits comes first."""
+    found: dict[int, HsmObject] = {}
+    marks: Sequence[Callable[[HsmObject], Hashable]] = (_description, _name)
+    for mark_of in marks:
+        taken = {key.handle for key in found.values()}
+        free = defaultdict[Hashable, deque[HsmObject]](deque)
+        for key in sorted(stored, key=lambda key: key.handle):
+            if key.handle not in taken:
+                free[mark_of(key)].append(key)
+
+        for place, each in enumerate(planned):
+            if place not in found and (fitting := free[mark_of(each.key)]):
+                found[place] = fitting.popleft()
+    return found
+
+
+def _name(key: HsmObject) -> Hashable:
+    """A public key may have the label of its private key."""
+    return key.label, key.object_class is PUBLIC
+
+
+def _description(key: HsmObject) -> Hashable:
+    return _name(key), kind_name(key.attributes), key.owner, key.shared_with, *_chosen(key).values()
+
+
+def _chosen(key: HsmObject) -> Mapping[str, object]:
+    return {
+        name: key.attributes[field.attribute] for name, field in _COMPARED.items() if field.attribute in key.attributes
+    }
+
+
+def _differences(planned: PlannedKey, key: HsmObject) -> Iterator[str]:
+    """Yield clauses that continue the key's name."""
+    wanted = planned.key
+    if kind_name(key.attributes) != kind_name(wanted.attributes):
+        yield f"is {kind_name(key.attributes)}, not {kind_name(wanted.attributes)}"
+        return
+
+    if planned.value is not None and not _has_value(key, planned):
+        yield "has another value than the imported one"
+    if key.owner != wanted.owner:
+        yield f"belongs to {key.owner}, not to {wanted.owner}"
+    if key.shared_with != wanted.shared_with:
+        yield f"is shared with {_users(key)}, not with {_users(wanted)}"
+
+    actual = _chosen(key)
+    for name, value in _chosen(wanted).items():
+        if name in actual and actual[name] != value:
+            yield f"has {name}={_shown(name, actual[name])}, not {_shown(name, value)}"
+
+
+def _has_value(key: HsmObject, planned: PlannedKey) -> bool:
+    value = planned.value
+    if isinstance(value, PrivateKey) and key.object_class is PUBLIC:
+        value = value.public_key()
+    return value is not None and hmac.compare_digest(encode(value), key.material)
+
+
+def _users(key: HsmObject) -> str:
+    return ", ".join(sorted(key.shared_with)) or "nobody"
+
+
+def _shown(name: str, value: object) -> str:
+    return json.dumps(_COMPARED[name].show(value)).strip('"')
+
+
+def _completing(missing: Sequence[PlannedKey], present: Sequence[HsmObject], changes: Changes) -> Iterator[PlannedKey]:
+    """Yield the missing halves of a pair that exists in part. They must get the value of that part."""
+    for each in missing:
+        alike = [key for key in present if kind_name(key.attributes) == kind_name(each.key.attributes)]
+        private = next((key for key in alike if key.object_class is not PUBLIC), None)
+        if private and each.key.object_class is PUBLIC:
+            yield replace(each, value=private.key)
+        elif alike and all(_has_value(key, each) for key in alike):
+            yield each
+        else:
+            changes.differs(f"The key {each.key.label!r} is missing, and would not fit {present[0].label!r}.", _REMEDY)
