@@ -151,7 +151,8 @@ def test_tests_in_the_same_terminal_leave_the_home_alone(records):
 
 def test_a_key_that_an_update_has_added_encrypts(records):
     records.edit("src/main/java/com/example/records/RecordCipher.java", "records-key", "archive-key")
-    records.edit("src/test/resources/hsmbridge.properties", "key.records", f"{block('local-new-key').text}key.records")
+    new_line = block("local-new-key").text
+    records.edit("src/test/resources/hsmbridge.properties", "key.records", f"{new_line}key.records")
     package(records)
 
     with developer_of(records) as developer:

@@ -16,6 +16,8 @@ mode = fips
 user.orders = s3cr3t-password
 key.receipts = ec secp256r1
 keystore = target/keys.p12
+key.broker = ec secp256r1
+keystore.for-tls = broker
 pkcs11-library = target/library.so
 configure-jce = --enable-ecdh-without-kdf
 expect.ecdsa-p1363 = A probe
@@ -35,6 +37,12 @@ def test_finds_key_and_files(cloudhsm_provider, cloudhsm, turn):
     keys = JClass("java.security.KeyStore").getInstance("CloudHSM")
     keys.load(JClass("java.io.FileInputStream")("target/keys.p12"), None)
     assert len(keys.getCertificateChain("receipts")) == 2
+
+    further = os.environ["HSMBRIDGE_KEYSTORE_FOR_TLS"]
+    assert JClass("java.lang.System").getProperty("hsmbridge.keystore.for-tls") == further
+    keys.load(JClass("java.io.FileInputStream")(further), None)
+    assert len(keys.getCertificateChain("broker")) == 2
+    assert keys.getCertificateChain("receipts") is None
 
 
 @pytest.mark.cloudhsm(mode="non-fips")
@@ -88,9 +96,9 @@ def test_each_test_gets_the_keys_and_is_judged_as_under_junit(machine, tmp_path)
 @pytest.mark.parametrize(
     ("line", "option", "message"),
     [
-        ("key.old = rsa 1024", "--showlocals", "line 9: This HSM is in FIPS"),
-        ("ca = test_it.py", "--showlocals", "line 9: hsmbridge writes"),
-        ("", "-n2", "line 6: Tests that run in"),
+        ("key.old = rsa 1024", "--showlocals", "line 11: This HSM is in FIPS"),
+        ("ca = test_it.py", "--showlocals", "line 11: hsmbridge writes"),
+        ("", "-n2", "line 8: Tests that run in"),
     ],
 )
 def test_a_line_that_cannot_be_followed_is_named_without_a_password(machine, tmp_path, line, option, message):

@@ -19,6 +19,7 @@ APACHE = ("Apache HttpClient", "httpclient5")
 TOMCAT = ("Tomcat", "tomcat-embed-core")
 JETTY = ("Jetty", "jetty-server")
 NETTY = ("Netty", "netty-handler")
+KAFKA = ("Kafka", "kafka-clients")
 GRPC = ("gRPC", "grpc-netty-shaded")
 
 
@@ -58,6 +59,16 @@ TRIALS = (
         "search-for-each-operation",
         "JettyRemedyTest.bearsLoad",
         "jetty",
+    ),
+    Trial(*KAFKA, "broker, a keystore file with one pair", "KafkaTest.servesWithItsOwnFile"),
+    Trial(
+        *KAFKA,
+        "broker, a keystore file with several pairs",
+        "KafkaTest.servesWithSeveralPairs",
+        Result.FAILS,
+        remedied="KafkaTest.servesWithItsOwnFile",
+        section="kafka",
+        message="SSL handshake failed",
     ),
     Trial(*APACHE, "TLS client", "ApacheClientTest.showsCertificate"),
     with_ec_key(APACHE, "TLS client, EC key", "apacheClient"),

@@ -42,5 +42,10 @@
       <artifactId>httpclient5</artifactId>
       <version>5.7</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka_2.13</artifactId>
+      <version>4.4.0</version>
+    </dependency>
   </dependencies>
 </project>
