@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
 _MAX_COMPARED = 64  # a longer text is no misspelt name
@@ -11,12 +10,13 @@ _MIN_SIMILARITY = 0.75
 
 def plain(name: str) -> str:
     """Return what all spellings of a name share."""
-    return re.sub(r"[\s_-]", "", name).lower()
+    return "".join(name.split()).replace("-", "").replace("_", "").lower()
 
 
 def member_of[N: str](members: Iterable[N], text: str) -> N | None:
     """Return the member that a text names in any spelling; None if it names none."""
-    return next((member for member in members if plain(member) == plain(text)), None)
+    given = plain(text)
+    return next((member for member in members if plain(member) == given), None)
 
 
 def nearest[N: str](text: str, names: Iterable[N]) -> N:

@@ -50,7 +50,7 @@ _COMMA = r"[,;](?=\s*+[\w.]++\s*=)"
 _PLUS = rf" \+ (?=(?:{'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)=)"
 """keytool puts this between the attributes of one relative name."""
 
-_HIDDEN = re.compile(rf"(?i)(?<!\s)(\s*+[+/,;]\s*+|\s++)({'|'.join(_ALL_KEYWORDS)}|OID[\d.]+)\s*+=")
+_HIDDEN = re.compile(rf"(?i)(?<!\s)(\s*+[+/,;]\s*+|\s++)({'|'.join(_ALL_KEYWORDS)}|OID[\d.]+|\d+(?:\.\d+){{2,}})\s*+=")
 """The start of a further attribute inside a value."""
 
 _ATTRIBUTE = r"""(?s)(?P<keyword>[^=]*+)=?(?:\s*+"(?P<quoted>.*?)"\s*?|(?P<bare>(?>\\.|.)*?))"""
@@ -87,9 +87,14 @@ def with_hidden_attributes(text: str, name: x509.Name) -> str:
 
     ``name`` is what :func:`parse_subject` has made of the text. Quotes around a value, or escapes, show that it is one.
     """
-    values = (str(each.value) for each in name)
-    joined = {value for value in values if _HIDDEN.search(value) and f'"{value}"' not in text}
-    if not joined or "\\" in text:
+    unescaped = _ESCAPED.sub(r"\1", text)
+    separators = {found[0] for found in _HIDDEN.finditer(re.sub(r"\\.", "\0", text))}
+    joined = {
+        value
+        for value in (str(each.value) for each in name)
+        if f'"{value}"' not in unescaped and any(found[0] in separators for found in _HIDDEN.finditer(value))
+    }
+    if not joined:
         return ""
 
     keywords = {oid: keyword for keyword, oid in reversed(_ALL_KEYWORDS.items())}
@@ -97,12 +102,18 @@ def with_hidden_attributes(text: str, name: x509.Name) -> str:
     def printed(attribute: x509.NameAttribute[str | bytes]) -> str:
         value = str(attribute.value)
         if value in joined:
-            value = _HIDDEN.sub(lambda found: f"{' + ' if '+' in found[1] else ', '}{found[2].upper()}=", value)
-        elif re.search("[,+=#;]", value):
-            value = f'"{value}"'
+            value = _HIDDEN.sub(_separated, value)
+        elif re.search(r'[,+=#;"\\]', value):
+            value = '"' + re.sub(r'["\\]', r"\\\g<0>", value) + '"'
         return f"{keywords.get(attribute.oid) or f'OID.{attribute.oid.dotted_string}'}={value}"
 
     return ", ".join(" + ".join(map(printed, part)) for part in reversed(name.rdns))
+
+
+def _separated(hidden: re.Match[str]) -> str:
+    separator = " + " if "+" in hidden[1] else ", "
+    prefix = "OID." if hidden[2][0].isdigit() else ""
+    return f"{separator}{prefix}{hidden[2].upper()}="
 
 
 def _checked(name: x509.Name) -> x509.Name:

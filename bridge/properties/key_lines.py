@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -103,6 +103,7 @@ class KeyLine:
         certificate: that of a pair.
         public_label: empty for the usual one.
         options: for examples that keep them.
+        start: the line without its options, with a size that has only one meaning.
     """
 
     line: Line
@@ -112,6 +113,12 @@ class KeyLine:
     certificate: CertificateOptions
     public_label: str
     options: Options
+    start: str
+    size_ambiguities: Sequence[Ambiguity]
+
+    def ambiguities(self, known: Container[str]) -> list[Ambiguity]:
+        """Return what its value may mean otherwise; see :func:`ambiguities_of`."""
+        return [*self.size_ambiguities, *ambiguities_of(self.line, self.start, self.options, known)]
 
 
 def key_line(label: str, kind: str) -> str:
@@ -146,13 +153,14 @@ def parse_key(line: Line, label: str, value: str) -> KeyLine:
         raise Mistake(options.mistakes[0], options.after(key_line(label, f"{name} {size}")))
 
     start = key_line(label, f"{name} {size}")
-    if _is_short(kind, size):
+    of_size = []
+    if _is_short(kind, size) and plain("".join(words)).endswith(("bit", "bits")):
         start += " bits"
-        if not plain("".join(words)).endswith(("bit", "bits")):
-            cause = f"Sizes are in bits, but cloudhsm-cli counts bytes. For so short a key, write `{name} {size} bits`."
-            start = key_line(label, f"{name} {8 * int(size)}")
-            line = line.with_ambiguities(Ambiguity(cause, options.after(start)))
-    line = line.with_ambiguities(*ambiguities_of(given, options, start))
+    elif _is_short(kind, size):
+        start = key_line(label, f"{name} {8 * int(size)}")
+        cause = "Sizes are in bits, but cloudhsm-cli counts bytes. "
+        cause += f"For so short a key, which FIPS mode refuses, write `{name} {size} bits`."
+        of_size.append(Ambiguity(line, cause, options.after(start)))
 
     values = options.values
     attributes = {"label": label, "key-type": name, kind.field: kind.sizes[size]}
@@ -168,6 +176,8 @@ def parse_key(line: Line, label: str, value: str) -> KeyLine:
         certificate=certificate_options(values),
         public_label=values.get("public-label", ""),
         options=options,
+        start=start,
+        size_ambiguities=of_size,
     )
 
 
@@ -183,8 +193,6 @@ def parse_certificate(line: Line, label: str, value: str) -> CertificateLine:
     if options.mistakes:
         kind = Mistake if member_of(OF_CERTIFICATES, given[0].name) else WrongStart
         raise kind(options.mistakes[0], options.after(certificate_line(label)))
-
-    line = line.with_ambiguities(*ambiguities_of(given, options, certificate_line(label)))
     return CertificateLine(line, certificate_options(options.values), options.values.get("id"), options)
 
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from bridge.client.machine_files import KEYSTORE_NAME
-from bridge.properties.lines import Line, Mistake, comment_of, unquoted
+from bridge.properties.lines import Line, Mistake, comment_of, may_be_secret, unquoted
 
 _MAX_NAME_LENGTH = 64
 _LABEL = re.compile(r"""\s*+("[^"]*+"|'[^']*+'|[^,]*+)\s*+(?:,|\Z)""")
@@ -44,11 +44,20 @@ def parse_keystore(line: Line, name: str, value: str) -> KeystoreLine:
 
 def _unfit_name(name: str, labels: Sequence[str]) -> Mistake:
     cause = f"The name of a keystore file has up to {_MAX_NAME_LENGTH} letters and digits, with single hyphens."
-    stem, _, last = name.rpartition(".")
-    if "password" in name:
+    if re.search("pass|pwd|pin|secret", name):
         return Mistake(f"{cause} All keystore files have one password.", "keystore-password = changeit")
-    if last in ("path", "file"):
-        return Mistake(f"{cause} Its path has a line of its own.", f"keystore-path.{stem} = target/{stem}.p12")
 
-    meant = "-".join(re.findall("[a-z0-9]+", name.removesuffix(".p12")[:_MAX_NAME_LENGTH]))
-    return Mistake(cause, keystore_line(meant, labels) if meant and labels and "=" not in "".join(labels) else "")
+    name = "-".join(re.findall("[a-z0-9]+", name.removesuffix(".p12")[:_MAX_NAME_LENGTH]))
+    if path := path_line(name, labels):
+        return Mistake(f"{cause} Its path has a line of its own.", path)
+    is_shown = name and labels and not may_be_secret(" ".join(labels))
+    return Mistake(cause, keystore_line(name, labels) if is_shown else "")
+
+
+def path_line(name: str, labels: Sequence[str]) -> str:
+    """Return the line that chooses a path, if a line ``keystore.NAME`` has one in place of its labels; else nothing."""
+    if len(labels) != 1 or not labels[0].lower().endswith((".p12", ".pfx", ".jks")) or may_be_secret(labels[0]):
+        return ""
+
+    name = "-".join(word for word in name.split("-") if word not in ("path", "file", "location"))
+    return f"keystore-path.{name} = {labels[0]}" if name else f"keystore = {labels[0]}"

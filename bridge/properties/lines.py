@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
@@ -49,25 +49,14 @@ class WrongStart(Mistake):
     """A value does not even begin as it should, so the line may have been split at the wrong place."""
 
 
-class Ambiguity(NamedTuple):
-    """A line may be meant otherwise than it is read. ``mended`` is a line for the likelier meaning, if there is one."""
-
-    cause: str
-    mended: str = ""
-
-
 @dataclass(frozen=True)
 class Line:
-    """A line with its continuations, and still with its escapes.
-
-    A line with ``ambiguities`` is read, because volumes were made from such lines. But no HSM gets anything from it.
-    """
+    """A line with its continuations, and still with its escapes."""
 
     file: Path
     number: int
     text: str = field(repr=False)
     is_latin_1: bool = False
-    ambiguities: tuple[Ambiguity, ...] = field(default=(), repr=False)
 
     def split(self, *, has_free_name: bool = False) -> tuple[str, str]:
         """Return key and value. With ``has_free_name``, the key ends with a label or a path."""
@@ -81,33 +70,32 @@ class Line:
         found = _UP_TO_EQUALS.fullmatch(self.text)
         return (found[1].strip(), found[2]) if found else None
 
-    def with_ambiguities(self, *ambiguities: Ambiguity) -> Line:
-        """Return this line with further ambiguities."""
-        if not ambiguities:
-            return self
-        return replace(self, ambiguities=(*self.ambiguities, *ambiguities))
-
-    def ambiguity_error(self) -> HsmError:
-        """Return the refusal of the first ambiguity. A line that may have a password is not shown."""
-        cause, mended = self.ambiguities[0]
-        if may_be_secret(self.text):
-            mended = ""
-        return self._error([cause], mended)
-
     def error(self, cause: str, example: str = "", code: ReturnCode = ReturnCode.ARGUMENTS_BAD) -> HsmError:
         """Return a refusal that names this line, but does not show it: it may have a password.
 
         The ``example`` is left out if this line says the same. It is never said to work, because other lines and the
         cluster decide that too.
         """
-        if _essence(example) == _essence(self.text):
-            example = ""
-        return self._error([cause, *(each.cause for each in self.ambiguities)], example, code)
+        if example and _essence(example) != _essence(self.text):
+            cause += f" For example: {example}"
+        return HsmError(code, message_line(f"{self.file}, line {self.number}: {cause}"))
 
-    def _error(self, sentences: list[str], example: str = "", code: ReturnCode = ReturnCode.ARGUMENTS_BAD) -> HsmError:
-        if example:
-            sentences = [*sentences, f"For example: {example}"]
-        return HsmError(code, message_line(f"{self.file}, line {self.number}: {' '.join(sentences)}"))
+
+class Ambiguity(NamedTuple):
+    """A line may be meant otherwise than it is read. ``mended`` is a line for the likelier meaning, if there is one.
+
+    Such a line is read, because volumes were made from it. But no HSM gets anything from it any more.
+    """
+
+    line: Line
+    cause: str
+    mended: str = ""
+
+    def error(self) -> HsmError:
+        """Return its refusal. A line that may have a password is not shown."""
+        if not self.mended or may_be_secret(re.sub(r"(?i)^key\.", "", self.line.text)):
+            return self.line.error(self.cause)
+        return self.line.error(f"{self.cause} For example: {self.mended}")
 
 
 def _essence(text: str) -> str:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Mapping, Sequence
+from collections import deque
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -11,7 +12,7 @@ from bridge.engine import HsmError
 from bridge.properties.lines import Mistake, bare, may_be_secret, shown
 from bridge.properties.option_values import OF_PAIRS, Option, without_quotes
 from bridge.quoting import one_of
-from bridge.spellings import member_of, similar
+from bridge.spellings import member_of, plain, similar
 
 _OPTION = rf"(?:cka_)?(?:{'|'.join(OF_PAIRS).replace('-', '[-_]?')})\s*="
 _AFTER_VALUE = rf"(?= [\s,]*+ (?:{_OPTION}|\Z) | \s++\# )"
@@ -39,6 +40,7 @@ _WORD = re.compile(
 )
 """A word, or an option. A value goes on after a comma, unless another option follows."""
 
+_PLAIN_NAMES = set(map(plain, OF_PAIRS))
 _STRAIGHT_QUOTES = str.maketrans("\u201c\u201d\u201e", '"""')
 
 
@@ -63,11 +65,13 @@ class Options:
     """The options of a line.
 
     Attributes:
-        values: the parsed ones, by their names.
+        given: the known ones as the line has them, by their names.
+        values: the parsed ones.
         mended: each as ``NAME=VALUE``, for an example. A wrong one is corrected or left out.
         mistakes: the cause for each wrong one.
     """
 
+    given: dict[str, Given] = field(default_factory=dict)
     values: dict[str, Any] = field(default_factory=dict)
     mended: dict[str, str] = field(default_factory=dict)
     mistakes: list[str] = field(default_factory=list)
@@ -91,7 +95,7 @@ def split(value: str) -> tuple[list[str], list[Given]]:
             options[-1:] = [last._replace(comment=found["comment"]) for last in options[-1:]]
         elif found["name"]:
             options.append(Given(found["name"], found["value"]))
-        elif options or member_of(OF_PAIRS, found[0]):
+        elif options or plain(found[0].partition(":")[0]) in _PLAIN_NAMES:
             options.append(Given(found[0]))
         else:
             words.append(found[0].strip("\"'"))
@@ -101,7 +105,7 @@ def split(value: str) -> tuple[list[str], list[Given]]:
 def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Options:
     """Parse all options, also after a wrong one, so that an example can keep the others."""
     options = Options()
-    for each in given[: len(known) + 1]:  # with more, one of these is wrong already
+    for each in _joined(given[: 2 * len(known) + 1], known, options):  # with more, one of these is wrong already
         name = member_of(known, each.plain_name)
         if name is None:
             name = similar(each.plain_name, known)
@@ -112,8 +116,24 @@ def parse_options(given: Sequence[Given], known: Mapping[str, Option]) -> Option
         if name in options.mended:
             options.mistakes.append(f"Give {name} only once.")
         else:
+            options.given[name] = each
             _add(options, name, each.written, known[name])
     return options
+
+
+def _joined(given: Sequence[Given], known: Mapping[str, Option], options: Options) -> Iterator[Given]:
+    """Yield the options. One whose ``=`` is missing is a mistake, but an example keeps its value."""
+    words = deque(given)
+    while words:
+        each = words.popleft()
+        name, _, value = each.name.partition(":")
+        if not each.written and (meant := member_of(known, name)):
+            if not value and words and not (words[0].written or member_of(known, words[0].name)):
+                value = words.popleft().name
+            if value:
+                options.mistakes.append(f"Give {meant} with a value, after `=`.")
+                each = Given(name, value)
+        yield each
 
 
 def _unknown(given: Given, meant: str | None, known: Mapping[str, Option]) -> str:

@@ -14,8 +14,10 @@ from bridge.engine.model.profiles import mode_of
 from bridge.manual import link
 from bridge.production.declarations import REJECTED, VERBS, checked_reasons
 from bridge.properties.ambiguities import in_encoding
+from bridge.properties.key_lines import certificate_line
 from bridge.properties.limits import require_within_limits
 from bridge.properties.lines import Line, Mistake, WrongStart, bare, lines_of, unescaped, unquoted, with_slashes
+from bridge.properties.option_ambiguities import ambiguities_of
 from bridge.properties.places import content_of
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
 from bridge.spellings import nearest, plain
@@ -69,15 +71,15 @@ def parse_properties(file: Path, content: bytes) -> Properties:
         setting = SETTINGS[field]
         if field in VERBS:
             line = _with_scope_in_key(line)
-        line = line.with_ambiguities(
-            *in_encoding(line, takes_comment=setting.takes_comment), *setting.ambiguities(line)
-        )
 
-        entry = _add_line(values, field, line)
-        if field in ("keys", "certificates"):
-            line = values[field][entry.name].line  # it has the ambiguities of its options too
-        if line.ambiguities:
-            values["ambiguous"].append(line)
+        ambiguities = [*in_encoding(line, takes_comment=setting.takes_comment), *setting.ambiguities(line)]
+        values["ambiguous"] += ambiguities
+        try:
+            entry = _add_line(values, field, line)
+        except HsmError:
+            if ambiguities:  # the likelier cause
+                raise ambiguities[0].error() from None
+            raise
 
         earlier = seen.setdefault((field, entry.name), line)
         if earlier is not line:
@@ -89,11 +91,22 @@ def parse_properties(file: Path, content: bytes) -> Properties:
     for field in values.keys() & VERBS.keys():
         values[field] = checked_reasons(values[field])  # without retired findings
 
-    properties = Properties(**values)
+    properties = _with_ambiguous_options(Properties(**values))
     _require_consistent(properties)
     if name := next((each for each in properties.rejected if each in properties.accepted), None):
         raise seen[REJECTED, name].error(f"Another line accepts {name} everywhere. Give that a scope, or delete one.")
     return properties
+
+
+def _with_ambiguous_options(properties: Properties) -> Properties:
+    """Only the whole file tells whether a word of a subject is a user or a label."""
+    known = {name.lower() for name in (*properties.users, *properties.keys, *properties.certificates)}
+    found = list(properties.ambiguous)
+    for key in properties.keys.values():
+        found += key.ambiguities(known)
+    for label, each in properties.certificates.items():
+        found += ambiguities_of(each.line, certificate_line(label), each.options, known)
+    return replace(properties, ambiguous=sorted(found, key=lambda each: each.line.number))
 
 
 def _with_scope_in_key(line: Line) -> Line:

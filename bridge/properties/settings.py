@@ -203,8 +203,8 @@ class Properties:
     lines: Mapping[str, Line] = field(default_factory=dict)
     """The first line of each setting that the file has, by the name of its field."""
 
-    ambiguous: Sequence[Line] = ()
-    """The lines that may be meant otherwise than they are read."""
+    ambiguous: Sequence[Ambiguity] = ()
+    """What its lines may mean otherwise than they are read, in their order."""
 
     takes_nameless_key: bool = True
     """Whether a line ``key.1`` takes an imported key without a name. Version 0.7.0 gave that line a random key."""
@@ -233,7 +233,7 @@ class Properties:
             lambda entry: parse_key(entry.line, entry.name, entry.value),
             "key.receipts = ec secp256r1",
             needs_files=True,
-            ambiguities=ambiguities.in_label_of_key,
+            ambiguities=ambiguities.in_key_line,
         ),
     ] = field(default_factory=dict)
     imports: Annotated[
@@ -266,7 +266,7 @@ class Properties:
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
             needs_files=True,
-            ambiguities=ambiguities.in_label_of_key,
+            ambiguities=ambiguities.in_key_line,
         ),
     ] = field(default_factory=dict)
     keystores: Annotated[
@@ -344,6 +344,11 @@ class Properties:
     fail_on: Annotated[FailOn, Setting("fail-on", partial(_member, FailOn), "fail-on = fails", needs_files=False)] = (
         FailOn.MAY_FAIL
     )
+
+    def require_one_meaning(self) -> None:
+        """Raise the refusal of the first line that may be meant otherwise."""
+        if self.ambiguous:
+            raise self.ambiguous[0].error()
 
     @property
     def default_user(self) -> str | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 
 from bridge.client.machine_files import CERTIFICATE_FILES, file_name, further_keystore
@@ -9,12 +10,13 @@ from bridge.engine import HsmError
 from bridge.engine.keys.attribute_rules import PRIVATE
 from bridge.importing.certificates import Certificate
 from bridge.properties.key_lines import certificate_line, key_line
-from bridge.properties.keystore_lines import KeystoreLine, keystore_line
-from bridge.properties.lines import may_be_secret, shown
+from bridge.properties.keystore_lines import KeystoreLine, keystore_line, path_line
 from bridge.properties.settings import Properties
 from bridge.spellings import nearest
 from bridge.twin.certificates import KEYSTORE
 from bridge.twin.keys import PlannedKey
+
+_MAX_MENDED = 20  # labels in an example; each is compared with all pairs
 
 TEST_CA = "test-ca"
 """Its alias in the trust store."""
@@ -44,18 +46,23 @@ def _no_such_pair(name: str, keystore: KeystoreLine, label: str, keys: Sequence[
     if any(each.key.label == label for each in keys):
         return line.error(f"{label!r} has no certificate, and every keystore file shows it anyway. Leave it out.")
 
-    cause = f"No pair has the label {shown(label)}."
-    if label.lower().endswith((".p12", ".pfx", ".jks")):
-        return line.error(f"{cause} A path has a line of its own.", f"keystore-path.{name} = target/{name}.p12")
+    # The text is not shown: a line such as keystore.pin may have a password.
+    cause = f"Label {keystore.labels.index(label) + 1} of this line is no pair's."
+    if path := path_line(name, keystore.labels):
+        return line.error(f"{cause} A path has a line of its own.", path)
     if not pairs:
         return line.error(f"{cause} Declare or import one.", key_line(name, "rsa 2048"))
 
-    meant = label.split()
-    if not set(meant) <= set(pairs):
-        meant = [nearest(label, pairs)]
-    labels = [each for given in keystore.labels for each in (meant if given == label else [given])]
-    example = "" if may_be_secret(line.text.partition("=")[2]) else keystore_line(name, labels)
+    labels = [meant for given in keystore.labels[:_MAX_MENDED] for meant in _meant_labels(given, pairs)]
+    example = keystore_line(name, list(dict.fromkeys(labels))) if len(keystore.labels) <= _MAX_MENDED else ""
     return line.error(f"{cause} Labels are case-sensitive, and have commas between them.", example)
+
+
+def _meant_labels(given: str, pairs: Sequence[str]) -> Sequence[str]:
+    if given in pairs:
+        return [given]
+    parts = re.split(r"[\s,;]+", given)
+    return parts if set(parts) <= set(pairs) else [nearest(given, pairs)]
 
 
 def further_keystores(properties: Properties) -> dict[str, Sequence[str]]:

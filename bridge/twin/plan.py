@@ -18,7 +18,6 @@ from bridge.engine.operations.new_keys import require_kind
 from bridge.importing.certificates import Certificate
 from bridge.production.twin_cluster import Production
 from bridge.properties.limits import require_room_for_lines
-from bridge.properties.lines import Line
 from bridge.properties.places import require_twin
 from bridge.properties.settings import NO_PROPERTIES, Properties
 from bridge.spellings import member_of
@@ -78,19 +77,21 @@ class Plan:
     properties: Properties = NO_PROPERTIES
 
 
-def plan_of(files: Iterable[Path | str] = (), **options: Any) -> Plan:
+def plan_of(files: Iterable[Path | str] = (), *, properties: Properties = NO_PROPERTIES, **options: Any) -> Plan:
     """Return the plan for a new cluster, or for what a cluster lacks. See :func:`plan_as_read` for the options.
 
     Raises:
         HsmError: as :func:`plan_as_read`, and ``ARGUMENTS_BAD`` for a line that may be meant otherwise.
     """
-    plan = plan_as_read(files, **options)
+    properties.require_one_meaning()
+    plan = plan_as_read(files, properties=properties, **options)
     require_no_refusal(plan)
     return plan
 
 
 def require_no_refusal(plan: Plan) -> None:
-    """Raise the first of a plan's refusals."""
+    """Refuse a plan that only an existing cluster may have."""
+    plan.properties.require_one_meaning()
     if plan.refusals:
         raise plan.refusals[0]
 
@@ -150,7 +151,7 @@ def plan_as_read(
         trusted=trusted,
         kms_keys=tuple(kms_keys),
         notes=differences.sentences("the twin" if paths else "the cluster"),
-        refusals=(*map(Line.ambiguity_error, properties.ambiguous[:1]), *differences.refusals),
+        refusals=tuple(differences.refusals),
         production=production,
         probed=probed,
         is_twin=bool(paths),

@@ -17,17 +17,16 @@ from bridge.twin.issuing import is_ca, issuer_of, private_by_label, with_issued_
 from bridge.twin.keys import PlannedKey
 from bridge.twin.keystores import Chains
 from bridge.update.changes import Changes
-
-ANEW = "For the file's certificates, move that keystore file away, and update again. The keys stay."
+from bridge.update.stores import Store
 
 
 def with_chains(
-    keys: Sequence[PlannedKey], first: Chains, others: Sequence[Chains], properties: Properties, changes: Changes
+    keys: Sequence[PlannedKey], first: Store, others: Sequence[Chains], properties: Properties, changes: Changes
 ) -> list[PlannedKey]:
     """Return keys that have their values with their chains. A pair that cannot have one gets none.
 
     Args:
-        first: the entries of the first keystore file. They count even if they differ from the file's lines.
+        first: the keystore file with all pairs. Its entries count even if they differ from the file's lines.
         others: further places. A killed update may have left a chain only there.
 
     Raises:
@@ -55,34 +54,28 @@ def with_chains(
 
 
 def _with_known_chain(
-    planned: PlannedKey, first: Chains, others: Sequence[Chains], private: Mapping[str, PlannedKey], changes: Changes
+    planned: PlannedKey, first: Store, others: Sequence[Chains], private: Mapping[str, PlannedKey], changes: Changes
 ) -> PlannedKey:
     """Return a pair as it is if it needs a new certificate, and else with the chain that it keeps."""
     label = planned.key.label
-    if chain := first.get(label):
-        if not _is_for(chain[0], planned):
-            remedy = (
-                "`hsmbridge keytool -delete -alias LABEL -keystore FILE -storetype CloudHSM` removes such an entry."
-            )
-            changes.differs(
-                f"The first keystore file has another key's certificate under {label!r}.",
-                f"{remedy} Then update again.",
-            )
+    if chain := first.chains.get(label):
+        if not is_for(chain[0], planned):
             chain = ()
         elif clauses := list(_differences(planned, chain, private)):
-            changes.differs(f"The certificate of {label!r} in the first keystore file {' and '.join(clauses)}.", ANEW)
+            changes.differs(f"The certificate of {label!r} in {first.path.name} {' and '.join(clauses)}.", first.remedy)
         return replace(planned, chain=tuple(chain), certificate=None)
 
     if planned.certificate is None:
-        return planned if _is_for(planned.chain[0], planned) else replace(planned, chain=())
+        return planned if is_for(planned.chain[0], planned) else replace(planned, chain=())
 
     for chain in filter(None, (chains.get(label) for chains in others)):
-        if _is_for(chain[0], planned) and not any(_differences(planned, chain, private)):
+        if is_for(chain[0], planned) and not any(_differences(planned, chain, private)):
             return replace(planned, chain=tuple(chain), certificate=None)
     return planned
 
 
-def _is_for(certificate: Certificate, planned: PlannedKey) -> bool:
+def is_for(certificate: Certificate, planned: PlannedKey) -> bool:
+    """Return whether a certificate is that of a pair which has its value."""
     return certificate.public_key == planned.key.attributes[Attribute.PUBLIC_KEY_INFO]
 
 
@@ -98,7 +91,7 @@ def _differences(planned: PlannedKey, chain: Sequence[Certificate], private: Map
 
     above = chain[1] if len(chain) > 1 else chain[0]
     if options.issuer:
-        has_issuer = options.issuer in private and _is_for(above, private[options.issuer])
+        has_issuer = options.issuer in private and is_for(above, private[options.issuer])
     else:
         has_issuer = is_test_ca(above.encoded_fields.subject)
     if not has_issuer or above.subject != chain[0].issuer:

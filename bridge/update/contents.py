@@ -62,8 +62,10 @@ def add_contents(cluster: Cluster, plan: Plan, access: Access, progress: Progres
 
     made = new_keys(hsm, missing, access.user, progress)
     keys = [*present, *(replace(each, key=key) for each, key in zip(missing, made, strict=True))]
-    first, *further = files.keystores.values() or [{}]
-    keys = with_chains(keys, first, [*further, chains_in_storage(hsm)], plan.properties, changes)
+    if files.keystores:  # otherwise no pair has a certificate
+        first, *further = files.keystores.values()
+        others = [*(each.chains for each in further), chains_in_storage(hsm)]
+        keys = with_chains(keys, first, others, plan.properties, changes)
     certificates = missing_in_storage(hsm, keys, plan.properties, changes)
 
     add_users(access.admin, users, changes)
@@ -73,7 +75,7 @@ def add_contents(cluster: Cluster, plan: Plan, access: Access, progress: Progres
     if made or certificates:
         with put_objects(hsm, made, certificates):
             changes.add("keys", [key.label for key in made])
-            changes.add("certificates", [each.label or "an issuer" for each in certificates])
+            changes.add("certificates", [each.label or "(an issuer without a label)" for each in certificates])
 
     with translate_errors(cluster.home):
         files.add(keys)

@@ -9,17 +9,17 @@ from bridge.client.machine_files import CERTIFICATE_FILES
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import unique_names
 from bridge.pem import blocks
-from bridge.quoting import some_labels
+from bridge.quoting import for_shell, some_labels
 from bridge.store.disk.private_files import replace_file
 from bridge.system.path_checks import exists
 from bridge.text import MAX_FILE_BYTES, file_bytes
 from bridge.twin.home_files import in_pem
-from bridge.twin.issuing import authority_of
+from bridge.twin.issuing import authority_of, private_by_label
 from bridge.twin.keys import PlannedKey
 from bridge.twin.keystore_file import keystore_file, trust_store
 from bridge.twin.keystores import TEST_CA, Chains, further_keystores, keystores_of, password_of, roots_of
 from bridge.twin.plan import Plan
-from bridge.update.certificates import ANEW
+from bridge.update.certificates import is_for
 from bridge.update.changes import Changes
 from bridge.update.stores import Store, open_store
 
@@ -27,7 +27,7 @@ from bridge.update.stores import Store, open_store
 class HomeFiles:
     """The files of a home that a plan asks for, as they were read at the start.
 
-    ``keystores`` has their entries by their names; the first file has all pairs. Each method raises ``OSError`` if the
+    ``keystores`` has them by their names; the first has all pairs. Each method raises ``OSError`` if the
     disk fails.
     """
 
@@ -38,39 +38,47 @@ class HomeFiles:
         self._changes = changes
 
         names = keystores_of(plan.keys, plan.trusted, plan.properties, is_twin=plan.is_twin)
-        self._stores = {name: self._open(name, passwords) for name in names}
-        self.keystores = {name: store.chains for name, store in self._stores.items()}
+        self.keystores = {name: self._open(name, passwords) for name in names}
         self._trust = self._open(CERTIFICATE_FILES["truststore"], passwords) if plan.properties.wants_files else None
 
     def _open(self, name: str, others: Sequence[str]) -> Store:
         password = password_of(name, self._plan.properties)
         store = open_store(self._home / name, password, others)
         if password and store.password != password:
-            remedy = "Move that file away, and update again. It then gets the file's password and certificates."
-            self._changes.differs(f"{name} has another password.", remedy)
+            self._changes.differs(f"{name} has another password.", store.remedy)
         return store
 
     def add(self, keys: Sequence[PlannedKey]) -> None:
         """Add the chains of keys. Each file is replaced in one step, and follows from those before it."""
         plan = self._plan
+        certified = {each.key.label for each in plan.keys if each.is_certified}
+        private = {label: each for label, each in private_by_label(keys).items() if label in certified}
         for name, chains in keystores_of(keys, plan.trusted, plan.properties, is_twin=plan.is_twin).items():
-            self._add_to_keystore(self._stores[name], chains)
+            self._compare(self.keystores[name], chains, private)
+            self._add_to_keystore(self.keystores[name], chains)
 
         if self._trust:
             self._add_to_pem(self._add_to_trust_store(self._trust, keys))
 
-    def _add_to_keystore(self, store: Store, wanted: Chains) -> None:
+    def _compare(self, store: Store, wanted: Chains, private: Mapping[str, PlannedKey]) -> None:
         name = store.path.name
-        present = self.keystores[name]
-        if other := [alias for alias in wanted if alias in present and present[alias][0] != wanted[alias][0]]:
-            self._changes.differs(f"{name} has another certificate under {some_labels(other)}.", ANEW)
+        for alias, (leaf, *_) in store.chains.items():
+            if alias in private and not is_for(leaf, private[alias]):
+                options = f"-alias {for_shell(alias)} -keystore {for_shell(store.path)} -storetype CloudHSM"
+                remedy = f"Run `hsmbridge keytool -delete {options}`, and update again."
+                self._changes.differs(f"{name} has another key's certificate under {alias!r}.", remedy)
+            elif alias in wanted and leaf != wanted[alias][0]:
+                self._changes.differs(f"{name} has another certificate under {alias!r}.", store.remedy)
 
-        # A server would be as free to choose one of these as in the first file.
+        # A further file is there so that a server cannot choose another pair.
         declared = further_keystores(self._plan.properties).get(name)
-        if declared and (further := [alias for alias in present if alias not in declared]):
-            self._changes.differs(f"{name} also has {some_labels(further)}, which its line does not name.", ANEW)
+        if declared and (further := [alias for alias in store.chains if alias not in declared]):
+            self._changes.differs(
+                f"{name} also has {some_labels(further)}, which its line does not name.", store.remedy
+            )
 
-        missing = {alias: chain for alias, chain in wanted.items() if alias not in present}
+    def _add_to_keystore(self, store: Store, wanted: Chains) -> None:
+        missing = {alias: chain for alias, chain in wanted.items() if alias not in store.chains}
         if missing or not store.content:
             self._write(store.path, keystore_file(missing, store.password, store.content), list(missing))
 

@@ -13,6 +13,7 @@ from bridge.engine.keys.attribute_rules import PUBLIC
 from bridge.engine.keys.material import PrivateKey, encode
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.notations import FIELDS
+from bridge.quoting import for_shell
 from bridge.twin.attributes import CHOSEN
 from bridge.twin.keys import PlannedKey
 from bridge.twin.material import kind_name
@@ -20,10 +21,7 @@ from bridge.update.changes import Changes
 
 _COMPARED = {name: field for name, field in FIELDS.items() if field.attribute in (*CHOSEN, Attribute.TRUSTED)}
 
-_REMEDY = (
-    "`hsmbridge key set-attribute`, `key share` and `key unshare` change a key. For a new one, give the old one "
-    "another label, or delete it with `hsmbridge key delete`; of a pair, both halves. Then update again."
-)
+_FOR_A_NEW_KEY = "For a new key, give this one another label, or delete it; of a pair, both halves. Then update again."
 
 
 def matched_keys(planned: Sequence[PlannedKey], stored: Sequence[HsmObject], changes: Changes) -> list[PlannedKey]:
@@ -36,17 +34,18 @@ def matched_keys(planned: Sequence[PlannedKey], stored: Sequence[HsmObject], cha
     for place, each in enumerate(planned):
         pairs[each.pair].append(place)
 
+    public: dict[object, HsmObject] = {key.material: key for key in stored if key.object_class is PUBLIC}
     keys = []
     for places in pairs.values():
         present = [(planned[place], found[place]) for place in places if place in found]
         for each, key in present:
             if clauses := list(_differences(each, key)):
-                changes.differs(f"The key {key.label!r} {'; it '.join(clauses)}.", _REMEDY)
+                changes.differs(f"The key {key.label!r} {'; it '.join(clauses)}.", _remedy(each.key, key))
             if key.object_class is each.key.object_class:
                 keys.append(replace(each, key=key))
 
         missing = [planned[place] for place in places if place not in found]
-        keys += _completing(missing, [key for _, key in present], changes) if present else missing
+        keys += _completing(missing, [key for _, key in present], public, changes) if present else missing
     return keys
 
 
@@ -99,7 +98,29 @@ def _differences(planned: PlannedKey, key: HsmObject) -> Iterator[str]:
     actual = _chosen(key)
     for name, value in _chosen(wanted).items():
         if name in actual and actual[name] != value:
-            yield f"has {name}={_shown(name, actual[name])}, not {_shown(name, value)}"
+            has = f"no {name}" if actual[name] == b"" else f"{name}={_shown(name, actual[name])}"
+            yield f"has {has}, not {_shown(name, value)}"
+
+
+def _remedy(wanted: HsmObject, key: HsmObject) -> str:
+    """Return the commands that change what can be changed of a key."""
+    if kind_name(key.attributes) != kind_name(wanted.attributes) or key.owner != wanted.owner:
+        return _FOR_A_NEW_KEY
+
+    actual = _chosen(key)
+    changed = {name: value for name, value in _chosen(wanted).items() if actual.get(name, value) != value}
+    commands = [
+        f"set-attribute --name {name} --value {for_shell(_shown(name, value))}" for name, value in changed.items()
+    ]
+    commands += [f"share --role crypto-user --username {name}" for name in sorted(wanted.shared_with - key.shared_with)]
+    commands += [
+        f"unshare --role crypto-user --username {name}" for name in sorted(key.shared_with - wanted.shared_with)
+    ]
+    if not commands:
+        return _FOR_A_NEW_KEY
+
+    whole = ", ".join(f"`hsmbridge key {each} --filter key-reference=0x{key.handle:x}`" for each in commands)
+    return f"As {key.owner}, run {whole}, as far as the HSM allows that. {_FOR_A_NEW_KEY}"
 
 
 def _has_value(key: HsmObject, planned: PlannedKey) -> bool:
@@ -117,14 +138,27 @@ def _shown(name: str, value: object) -> str:
     return json.dumps(_COMPARED[name].show(value)).strip('"')
 
 
-def _completing(missing: Sequence[PlannedKey], present: Sequence[HsmObject], changes: Changes) -> Iterator[PlannedKey]:
-    """Yield the missing halves of a pair that exists in part. They must get the value of that part."""
+def _completing(
+    missing: Sequence[PlannedKey], present: Sequence[HsmObject], public: Mapping[object, HsmObject], changes: Changes
+) -> Iterator[PlannedKey]:
+    """Yield the missing halves of a pair that exists in part. They must get the value of that part.
+
+    ``public`` has the cluster's public keys by their values.
+    """
     for each in missing:
         alike = [key for key in present if kind_name(key.attributes) == kind_name(each.key.attributes)]
         private = next((key for key in alike if key.object_class is not PUBLIC), None)
         if private and each.key.object_class is PUBLIC:
-            yield replace(each, value=private.key)
+            if other := public.get(private.attributes[Attribute.PUBLIC_KEY_INFO]):
+                remedy = _remedy(
+                    replace(other, attributes={**other.attributes, Attribute.LABEL: each.key.label}), other
+                )
+                changes.differs(f"The public key {each.key.label!r} has the label {other.label!r}.", remedy)
+            else:
+                yield replace(each, value=private.key)
         elif alike and all(_has_value(key, each) for key in alike):
             yield each
         else:
-            changes.differs(f"The key {each.key.label!r} is missing, and would not fit {present[0].label!r}.", _REMEDY)
+            changes.differs(
+                f"The key {each.key.label!r} is missing, and would not fit {present[0].label!r}.", _FOR_A_NEW_KEY
+            )

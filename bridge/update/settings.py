@@ -45,10 +45,15 @@ def compare_shape(cluster: Cluster, wanted: Shape, changes: Changes) -> None:
     if wanted.mode not in (None, settings.mode):
         changes.differs(f"The cluster's mode is {settings.mode}, not {wanted.mode}.", remedy)
 
-    hsms = sum(hsm.membership.power is not Power.REMOVED for hsm in cluster.all())
+    hsms = count_hsms(cluster)
     if wanted.hsms not in (None, hsms):
         remedy = "`hsmbridge cluster add-hsm` and `cluster remove-hsm` change that. To keep it, give it with --hsms."
         changes.differs(f"The number of HSMs is {hsms}, not {wanted.hsms}.", remedy)
+
+
+def count_hsms(cluster: Cluster) -> int:
+    """Return the number of HSMs, with the stopped ones."""
+    return sum(hsm.membership.power is not Power.REMOVED for hsm in cluster.all())
 
 
 def compare_switches(cluster: Cluster, properties: Properties, changes: Changes) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import count, takewhile
 from pathlib import Path
 
@@ -12,7 +13,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.importing import pkcs12
 from bridge.importing.entries import Source, Unreadable
 from bridge.importing.passwords import Passwords, WrongPassword
-from bridge.quoting import printable
+from bridge.quoting import for_shell, printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
 from bridge.system.path_checks import exists
 from bridge.text import MAX_FILE_BYTES, file_bytes
@@ -29,6 +30,14 @@ class Store:
     entries: Source = field(default_factory=lambda: Source((), {}))
 
     @property
+    def remedy(self) -> str:
+        """The way to get this file as the properties describe it."""
+        return (
+            f"Move {for_shell(self.path)} away, and update again: it is written anew, for the same keys. "
+            "Entries that you have added yourself are then only in the old file."
+        )
+
+    @cached_property
     def chains(self) -> Chains:
         """The entries of a CloudHSM keystore file, as docs/development/formats.md describes them."""
         trusted = self.entries.trusted

@@ -55,7 +55,7 @@ def compare_users(cluster: Cluster, plan: Plan, new: Sequence[Actor], changes: C
     """Name the users who cannot log in with the file's password. No password counts as a failed login."""
     for name, password in plan.passwords.items():
         user = cluster.first().user(Role.CRYPTO_USER, name)
-        remedy = "`hsmbridge user change-password --role crypto-user --username NAME` sets a password, and unlocks."
+        remedy = f"As admin, run `hsmbridge user change-password --role crypto-user --username {name}`."
         if user.locked:
             changes.differs(f"The user {name!r} is locked.", remedy)
         elif Actor(user.role, name) not in new and not password_is_right(user.password, password.encode()):

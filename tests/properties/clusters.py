@@ -13,6 +13,8 @@ from bridge.properties.lines import Line
 from bridge.properties.options import Options
 from bridge.testing.hsm import TemporaryHsm
 
+_OF_SPELLING = ("ambiguous", "size_ambiguities", "start")
+
 
 def keys_of(hsm):
     with closing(Cluster(hsm.home)) as cluster:
@@ -35,7 +37,7 @@ def meaning(value):
     if isinstance(value, Line | Options):
         return None
     if is_dataclass(value):
-        return [meaning(getattr(value, each.name)) for each in fields(value)]
+        return [meaning(getattr(value, each.name)) for each in fields(value) if each.name not in _OF_SPELLING]
     if isinstance(value, dict):
         return {name: meaning(each) for name, each in value.items()}
     if isinstance(value, list | tuple):

@@ -39,6 +39,9 @@ def assert_mended(save, line, mended, encoding="utf-8"):
     [
         ("key.a = hmac 32 extractable=false", "key.a = generic-secret 256 extractable=false"),
         ("KEY.a=Generic-Secret 64", "key.a = generic-secret 512"),
+        ("key.password-key = hmac 16", "key.password-key = generic-secret 128"),
+        (r"key.DOM\name = aes 256", r"key.DOM\\name = aes 256"),
+        ("key.\u201da\u201d = aes 256", 'key."a" = aes 256'),
         ("key.a = HMAC-104", "key.a = generic-secret 832"),
         ("keystore = build #1/keys.p12", 'keystore = "build #1/keys.p12"'),
         ("ca = build # 1/ca.pem", 'ca = "build # 1/ca.pem"'),
@@ -70,7 +73,18 @@ def test_a_line_is_refused_with_the_mended_one(save, line, mended):
         ("subject=CN=Shop extractable no", "subject=CN=Shop extractable=no"),
         ("subject=CN=Shop Extractable False", "subject=CN=Shop extractable=False"),
         ("subject=CN=Shop CKA_SIGN false", "subject=CN=Shop sign=false"),
-        ("subject=CN=Shop derive", "subject=CN=Shop derive=true"),
+        ("subject=CN=Shop sensitive extractable", "subject=CN=Shop sensitive extractable=true"),
+        ("subject=CN=Shop;not-after=2021-12-31", "subject=CN=Shop not-after=2021-12-31"),
+        ("subject=CN=Shop not-afer 2021-12-31", "subject=CN=Shop not-after=2021-12-31"),
+        ("subject=CN=Shop not\u2013after2021-12-31", "subject=CN=Shop not-after=2021-12-31"),
+        ("subject=CN=Shop PURPOSE CA", "subject=CN=Shop purpose=CA"),
+        ("subject=CN=Shop OWNER Batch", "subject=CN=Shop owner=Batch"),
+        ("subject=CN=Shop Issuer root", "subject=CN=Shop issuer=root"),
+        ("subject=CN=Shop Names 10.0.0.7", "subject=CN=Shop names=10.0.0.7"),
+        ("public-label=b #1", 'public-label="b #1"'),
+        ('subject="CN=a + 2.5.4.11=b"', "subject=CN=a + OID.2.5.4.11=b"),
+        (r'subject="CN=a + OU=b, O=x\\, Inc"', 'subject=CN=a + OU=b, O="x, Inc"'),
+        ("not-after=2030-W01-1+01:00", "not-after=2030-W01-1T23:59:59+01:00"),
         ("subject=CN=Device #1, O=b purpose=ca", 'subject=CN="Device #1", O=b purpose=ca'),
         ('subject="CN=a + OU=b"', "subject=CN=a + OU=b"),
         ("subject='CN=a + ou=b, O=Example, Inc.' id=01", 'subject=CN=a + OU=b, O="Example, Inc." id=01'),
@@ -94,6 +108,9 @@ def test_an_option_is_refused_with_the_mended_line(save, options, mended):
         ("key.\u20acuro = aes 256", r"key.\u20acuro = aes 256"),
         ("key.a = p256 subject=CN=Joe\u2019s Caf\xe9", r"key.a = p256 subject=CN=Joe\u2019s Caf\u00e9"),
         ("key.a = p256 public-label=\u201cb\u201d", 'key.a = p256 public-label="b"'),
+        ("key.a = p256 subject=\u201cCN=Shop\u201d", 'key.a = p256 subject="CN=Shop"'),
+        ("key.a #\u20ac = aes 256", r"key.a #\u20ac = aes 256"),
+        ('key.a = p256 subject="CN=a #\u20ac"', r'key.a = p256 subject="CN=a #\u20ac"'),
         ("accept.hkdf = It\u2019s a demo", r"accept.hkdf = It\u2019s a demo"),
         ("# \xe4\rkey.\xc3\xa4 = aes 256", r"key.\u00e4 = aes 256"),
     ],
@@ -131,6 +148,8 @@ def test_a_network_share_is_refused_where_it_would_be_a_local_folder(save):
         "key.\xe4 = aes 128 # 5 \u20ac",
         "# \u201cproduction\u201d",
         "key.a = hmac 112",
+        "key.a = p256 subject=CN=\xabCAF\xc9\xbb",
+        r"key.a\ b = p256 # C:\temp",
         "keystore = target/keys.p12 #1234",
         'keystore = "build" #1/keys.p12',
         "keystore = keys # for Jetty",
@@ -138,7 +157,7 @@ def test_a_network_share_is_refused_where_it_would_be_a_local_folder(save):
     ],
 )
 def test_a_line_with_one_meaning_is_read(save, line):
-    assert plan_as_read(properties=read_properties(save(line, "cp1252"))).refusals == ()
+    assert read_properties(save(line, "cp1252")).ambiguous == []
 
 
 @pytest.mark.parametrize(
@@ -147,6 +166,12 @@ def test_a_line_with_one_meaning_is_read(save, line):
         ("CN=General Purpose CA", "CN=General Purpose CA"),
         ("CN=Code Sign CA, O=Example Private Ltd", "CN=Code Sign CA,O=Example Private Ltd"),
         ("CN=Device ID 01", "CN=Device ID 01"),
+        ("CN=Shop ID card", "CN=Shop ID card"),
+        ("CN=Acme Shared services", "CN=Acme Shared services"),
+        ("CN=Card Issuer v2", "CN=Card Issuer v2"),
+        ("CN=Acme code sign", "CN=Acme code sign"),
+        ("CN=Single Sign on", "CN=Single Sign on"),
+        ("CN=a not-valid name", "CN=a not-valid name"),
         ("CN=api token", "CN=api token"),
         ("CN=test issuer", "CN=test issuer"),
         ("CN=owner of the key wrap service", "CN=owner of the key wrap service"),
@@ -195,6 +220,6 @@ def test_following_the_refusals_of_a_subject_comes_to_an_end(pieces):
             return
         if not ambiguous:
             return
-        line = ambiguous[0].ambiguities[0].mended
+        line = ambiguous[0].mended
 
     pytest.fail(f"The mended line is refused again: {line}")

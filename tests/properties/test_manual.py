@@ -1,7 +1,6 @@
 """The manual's page of settings has all of them, the names in it exist, and its examples do what it says."""
 
 import re
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -186,7 +185,7 @@ def test_each_ambiguous_line_has_two_spellings_that_differ(save):
         refused, likelier, other = (read_properties(save(cell.strip("`"))) for cell in cells)
         assert (len(refused.ambiguous), len(likelier.ambiguous), len(other.ambiguous)) == (1, 0, 0)
         assert meaning(other) != meaning(likelier)
-        assert meaning(other) == meaning(replace(refused, ambiguous=[]))
+        assert meaning(other) == meaning(refused)
 
 
 def test_the_example_of_a_password(save):

@@ -149,7 +149,7 @@ def test_a_volume_starts_with_the_file_that_it_was_brought_up_to(laptop):
     FILE.write_text(FIRST)
     make_ready(laptop.home, properties=str(FILE))
     FILE.write_text(FIRST + MORE)
-    with pytest.raises(HsmError, match="`hsmbridge update --properties FILE` adds what it lacks"):
+    with pytest.raises(HsmError, match="`hsmbridge update --properties FILE` brings it up"):
         make_ready(laptop.home, properties=str(FILE))
 
     assert laptop.update(FIRST + MORE)["differences"] == []
@@ -157,6 +157,26 @@ def test_a_volume_starts_with_the_file_that_it_was_brought_up_to(laptop):
     make_ready(laptop.home, properties=str(FILE))
     (cluster,) = clusters_in(laptop.home).values()
     Laptop(cluster).assert_certifies("broker", "keystore.tls.p12")
+
+
+def test_a_volume_starts_with_the_number_of_hsms_that_it_has_got(laptop):
+    FILE.write_text(f"{FIRST}hsms = 2")
+    make_ready(laptop.home, properties=str(FILE))
+
+    assert laptop.differences(f"{FIRST}hsms = 3") == ["The number of HSMs is 2, not 3."]
+    assert laptop.run("cluster add-hsm").exit_code == 0
+    assert laptop.differences(f"{FIRST}hsms = 3") == []
+    make_ready(laptop.home, properties=str(FILE))
+
+
+def test_the_kms_keys_of_a_twin_are_added_once(laptop):
+    key_id = "1234abcd-12ab-34cd-56ef-1234567890ab"
+    key = {"KeyId": key_id, "Arn": f"arn:aws:kms:eu-west-1:444455556666:key/{key_id}", "KeySpec": "SYMMETRIC_DEFAULT"}
+    Path("kms.json").write_text(json.dumps({"KeyMetadata": key | {"KeyState": "Enabled"}}))
+    laptop.init()
+
+    assert laptop.update(f"{FIRST}twin = kms.json")["added"]["KMS keys"] == [key_id]
+    laptop.assert_is_up_to(f"{FIRST}twin = kms.json")
 
 
 def test_init_names_the_command_for_a_home_that_exists(laptop):

@@ -26,7 +26,7 @@ def test_each_difference_is_named_and_left(laptop):
         ("data = aes 256", "data = aes 256 owner=batch"): "belongs to orders, not to batch",
         (" shared=orders", ""): "is shared with orders, not with nobody",
         ("web = p256", "web = p256 id=01"): "not 0x01",
-        ("web = p256", "web = p256 subject=CN=Shop"): "'web' in the first keystore file has the subject CN=web",
+        ("web = p256", "web = p256 subject=CN=Shop"): "'web' in keystore.p12 has the subject CN=web",
         ("broker.test", "other.test"): "has other names",
         ("web = p256", "web = p256 purpose=clientAuth"): "has other purposes",
         ("web = p256", "web = p256 issuer=issuing"): "has another issuer",
@@ -36,6 +36,7 @@ def test_each_difference_is_named_and_left(laptop):
         ("+30d", "-1d"): "ends at",
         ("other-password", "third-password"): "The user 'batch' has another password",
         ("broker, web", "broker"): "keystore.tls.p12 also has 'web'",
+        ("web = p256", "web = p256 public-label=other"): "The public key 'other' has the label 'web:Public'",
         ("changeit", "changed"): "keystore.p12 has another password",
         ("user.orders", "mode = fips\nuser.orders"): "The cluster's mode is non-fips, not fips",
         ("user.orders", "hsms = 3\nuser.orders"): "The number of HSMs is 2, not 3",
@@ -55,9 +56,30 @@ def test_the_rest_is_added_and_the_text_has_a_remedy(laptop):
 
     assert result.exit_code == 3
     assert "  users: 'batch'\n" in result.stdout
-    assert "- The key 'data' has extractable=true, not false.\n  `hsmbridge key set-attribute`" in result.stderr
-    laptop.ok("key set-attribute --filter attr.label=data --name extractable --value false")
-    laptop.assert_is_up_to(FILE.read_text())
+    assert "- The key 'data' has extractable=true, not false.\n  As orders, run `hsmbridge key" in result.stderr
+
+
+def follow(laptop, differences):
+    for each in differences:
+        for command in re.findall("`hsmbridge (.*?)`", each["remedy"]):
+            assert laptop.run(command).exit_code == 0, command
+
+
+def test_keys_that_were_made_by_hand_fit_after_the_remedies(laptop):
+    laptop.init()
+    laptop.ok("key generate-symmetric aes --label archive --key-length-bytes 32 --attributes encrypt=true")
+    text = f"{FIRST}user.batch = other-password\nkey.archive = aes 256 shared=batch id=01 extractable=false"
+    text = text.replace("web = p256", "web = p256 public-label=other")
+
+    follow(laptop, laptop.update(text)["differences"])
+
+    laptop.assert_is_up_to(text)
+
+
+def test_a_kept_password_that_does_not_open_the_new_files_is_named(laptop):
+    laptop.init("user.orders = test-password")
+
+    assert laptop.differences(FIRST) == ["env.sh has another password for keystore files."]
 
 
 def test_an_imported_key_with_another_value_is_named(laptop):
@@ -77,9 +99,8 @@ def test_a_pair_is_replaced_by_following_the_remedies(laptop):
     assert "The key 'web' is missing, and would not fit 'web:Public'." in laptop.differences(text)
 
     laptop.ok("key delete --filter attr.label=web:Public")
-    ((difference),) = laptop.update(text)["differences"]
-    command = difference["remedy"].split("`")[1].replace("LABEL", "web").replace("FILE", "home/keystore.p12")
-    typed(laptop.home, command)
+    (difference,) = laptop.update(text)["differences"]
+    typed(laptop.home, difference["remedy"].split("`")[1])
 
     assert laptop.differences(text) == []
     laptop.assert_certifies("web")
@@ -104,11 +125,10 @@ def test_switches_are_named_with_the_commands_that_set_them(laptop):
     text = f"""{FIRST}configure-jce = --enable-ecdh-without-kdf --default-retry-mode off
         configure-pkcs11 = --enable-certificate-storage --disable-validate-key-at-init"""
 
-    remedies = [each["remedy"] for each in laptop.update(text)["differences"]]
+    differences = laptop.update(text)["differences"]
 
-    assert len(remedies) == 4
-    for remedy in remedies:
-        assert laptop.run(remedy.split("`")[1].removeprefix("hsmbridge ")).exit_code == 0
+    assert len(differences) == 4
+    follow(laptop, differences)
     laptop.assert_is_up_to(text)
 
 
@@ -140,7 +160,9 @@ def test_a_file_of_the_team_at_a_chosen_path_stays(laptop):
     laptop.init()
     Path("keys.p12").write_text("ours")
 
-    assert laptop.differences(f"{FIRST}keystore = keys.p12") == ["A chosen path does not have the home's file."]
+    (message,) = laptop.differences(f"{FIRST}keystore = keys.p12")
+
+    assert "keys.p12 exists, and is not its own" in message
     assert Path("keys.p12").read_text() == "ours"
 
 

@@ -53,8 +53,8 @@ def require_fitting_files(keys: Sequence[PlannedKmsKey]) -> None:
             )
 
 
-def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey]) -> None:
-    """Add the keys and aliases that the server does not have yet, and log what differs from the plan.
+def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey]) -> list[str]:
+    """Add the keys and aliases that the server does not have yet, log what differs, and return the new keys' IDs.
 
     A server without users and clusters takes their account and region as its first, so that aliases and identifiers
     work without an ARN.
@@ -63,7 +63,7 @@ def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey])
         HsmError: if the disk fails.
     """
     if not keys:
-        return
+        return []
 
     differences = Differences()
     _move_first_place(clusters, Place(*main_place(keys)), differences)
@@ -78,6 +78,7 @@ def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey])
         primary = key.arn._replace(region=key.primary_region or key.arn.region)
         families.setdefault(primary, []).append(key)
 
+    added = []
     records = clusters.records
     with closing(TrailFile(aws_folder(clusters.homes.home) / TRAIL)) as trail:
         kms = KmsBase(records, clusters, trail)
@@ -85,9 +86,11 @@ def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey])
             for family in families.values():
                 if not any(records.get(KEY, _place(key), key.arn.identifier) for key in family):
                     _add_family(kms, now, family, differences)
+                    added.append(family[0].arn.identifier)
 
     for sentence in differences.sentences():
         log_line(sentence)
+    return added
 
 
 def _is_supported(key: PlannedKmsKey) -> bool:

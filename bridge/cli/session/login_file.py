@@ -154,6 +154,15 @@ def read_login(path: Path) -> dict[str, str]:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be read: {error.strerror}.") from None
 
 
+def default_in_login(file: Path, variable: str) -> str | None:
+    """Return the value that a saved login gives a variable only as a default; None if there is none."""
+    with suppress(OSError):
+        lines = _load(file).lines
+        if variable not in variables_in(lines, defaults=False):
+            return variables_in(lines, defaults=True).get(variable)
+    return None
+
+
 def kept_login(home: Path | None) -> dict[str, str]:
     """Return the variables that a local home keeps, as :func:`read_login` does.
 

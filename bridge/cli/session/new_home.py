@@ -293,7 +293,7 @@ def _add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
         from bridge.cli.session.twin_kms import add_kms_keys
 
         require_no_home(home)  # another process may have been quicker
-        add_kms_keys(default_home(), plan, lambda: passphrase)
+        add_kms_keys(default_home(), plan, passphrase)
 
 
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:

@@ -10,12 +10,11 @@ from bridge.aws.core.clock import Clock
 from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys
 from bridge.aws.state import open_state
-from bridge.store import Passphrase
 from bridge.twin.plan import Plan
 
 
-def add_kms_keys(home: Path, plan: Plan, passphrase: Passphrase) -> None:
-    """Add the keys to the state of AWS's API in a default home; a server need not run."""
+def add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> list[str]:
+    """Add the keys to the state of AWS's API in a default home, and return the new ones. No server need run."""
     with closing(open_state(home)) as records:
-        clusters = CloudHsm(records, Homes(home, passphrase), first_place(records))
-        add_twin_keys(clusters, Clock(records).now(), plan.kms_keys)
+        clusters = CloudHsm(records, Homes(home, lambda: passphrase), first_place(records))
+        return add_twin_keys(clusters, Clock(records).now(), plan.kms_keys)

@@ -49,8 +49,7 @@ def read_line(method: str, label: str, description: str, user: str) -> Propertie
     if list(properties.keys) != [label] or len(properties.lines) > 1:
         message = f"No line key.LABEL gives the label {label!r}: leave out its quotes, line breaks or outer blanks."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
-    if properties.ambiguous:
-        raise properties.ambiguous[0].ambiguity_error()
+    properties.require_one_meaning()
     return replace(properties, environment_login=user)
 
 

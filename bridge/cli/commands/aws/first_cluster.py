@@ -157,8 +157,8 @@ def _require_shape(home: Path, requested: Mapping[str, object], first: FirstClus
         else:
             how = f"without {option}"
         update = (
-            "`hsmbridge update --properties FILE` adds what it lacks. "
-            if name in ("properties", "twin") and "properties" in requested
+            "`hsmbridge update --properties FILE` brings it up to that file. "
+            if name in ("properties", "twin", "hsms") and "properties" in requested
             else ""
         )
         raise HsmError(

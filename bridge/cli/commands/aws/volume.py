@@ -13,8 +13,8 @@ from bridge.system.path_checks import exists
 from bridge.twin.plan import Plan
 
 
-def adopt_plan(home: Path, plan: Plan) -> bool:
-    """Record a plan as that of the first cluster. Return False, and do nothing, for any other cluster's home.
+def adopt_plan(home: Path, plan: Plan, hsms: int) -> bool:
+    """Record a plan as that of the first cluster, which has ``hsms`` now. For any other cluster, return False.
 
     Raises:
         HsmError: if the state of AWS's API cannot be written.
@@ -30,6 +30,8 @@ def adopt_plan(home: Path, plan: Plan) -> bool:
 
         shape = first.get("shape", DEFAULT_SHAPE).copy()
         shape["properties"] = digest_of_properties(plan)
+        if plan.hsms == hsms:
+            shape["hsms"] = hsms
         if plan.is_twin:
             shape["twin"] = digest_of_twin(plan)
         save_first_cluster(records, {**first, "shape": shape})

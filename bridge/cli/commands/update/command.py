@@ -53,10 +53,11 @@ def update(properties: Path, twin: tuple[Path, ...], as_json: bool, **options: A
         home = hsm_home()
         updated = update_home(home, read_properties(properties), twin, Shape(**options))
 
-    for note in updated.plan.notes:
-        click.echo(note, err=True)
-
     changes = updated.changes
+    if changes.added:  # otherwise they were printed when the keys were made
+        for note in updated.plan.notes:
+            click.echo(note, err=True)
+
     code = _DIFFERS if changes.differences else 0
     if as_json:
         differences = [each._asdict() for each in changes.differences]
@@ -68,7 +69,7 @@ def update(properties: Path, twin: tuple[Path, ...], as_json: bool, **options: A
 
 def _print(home: Path, updated: UpdatedHome) -> None:
     added = updated.changes.added
-    click.echo(f"Added to {printable(home)}:" if added else f"Nothing is missing in {printable(home)}.")
+    click.echo(f"Added to {printable(home)}:" if added else f"Nothing was added to {printable(home)}.")
     for place, names in added.items():
         click.echo(f"  {place}: {some_labels(names)}")
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Mapping
 from contextlib import closing
-from functools import cache, partial
+from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
 from bridge.cli.commands.aws.volume import adopt_plan
 from bridge.cli.session.login import own_credentials
-from bridge.cli.session.login_file import PASSWORD, USER, add_to_login, kept_login
+from bridge.cli.session.login_file import PASSWORD, USER, add_to_login, default_in_login, kept_login
 from bridge.cli.session.new_home import with_possible_kms_keys
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
@@ -41,7 +41,7 @@ from bridge.twin.chosen_paths import ChosenPaths
 from bridge.twin.plan import Plan, plan_of
 from bridge.update.changes import Changes
 from bridge.update.contents import Access, add_contents
-from bridge.update.settings import Shape, add_declarations, compare_shape, compare_switches
+from bridge.update.settings import Shape, add_declarations, compare_shape, compare_switches, count_hsms
 
 
 class UpdatedHome(NamedTuple):
@@ -59,9 +59,15 @@ def update_home(home: Path, properties: Properties, twin: Iterable[Path], option
         click.UsageError: if a prompt is needed, and there is no terminal.
         HsmError: for a mistake in a file or a wrong password, and as :func:`add_contents`.
     """
-    passphrase = cache(partial(ask_passphrase, home))
+    passphrase = None  # stays so unless the home has one
+
+    def remember_passphrase() -> str:
+        nonlocal passphrase
+        passphrase = ask_passphrase(home)
+        return passphrase
+
     changes = Changes()
-    with closing(Cluster(home, passphrase)) as cluster:
+    with closing(Cluster(home, remember_passphrase)) as cluster:
         settings = cluster.settings
         plan = plan_of(twin, hsm_type=settings.hsm_type, mode=settings.mode, hsms=options.hsms, properties=properties)
         if plan.kms_keys:
@@ -74,10 +80,10 @@ def update_home(home: Path, properties: Properties, twin: Iterable[Path], option
             if plan.kms_keys:
                 from bridge.cli.session.twin_kms import add_kms_keys
 
-                add_kms_keys(default_home(), plan, passphrase)
+                changes.add("KMS keys", add_kms_keys(default_home(), plan, passphrase))
 
             # The container ignores chosen paths, and gives out the files and follows the findings at each start.
-            variables = {} if adopt_plan(home, plan) else _finish(home, properties, changes)
+            variables = {} if adopt_plan(home, plan, count_hsms(cluster)) else _finish(home, properties, changes)
 
         compare_shape(cluster, options.over(plan), changes)
         compare_switches(cluster, properties, changes)
@@ -119,10 +125,20 @@ def _finish(home: Path, properties: Properties, changes: Changes) -> Mapping[str
             )
         changes.add(LOGIN, add_to_login(home / LOGIN, variables_of(files)))
 
+    _compare_login(home, properties, changes)
+    return {}
+
+
+def _compare_login(home: Path, properties: Properties, changes: Changes) -> None:
     user = properties.environment_login
     if user and (kept := kept_login(home).get(USER, user).lower()) != user:
         changes.differs(f"{LOGIN} logs in as {kept!r}, not as {user!r}.", f"Change {USER} and {PASSWORD} in that file.")
-    return {}
+
+    # `init` has chosen this one. Any other is the user's own, for other keystore files too.
+    password = properties.keystore_password
+    if password and default_in_login(home / LOGIN, KEYSTORE_PASSWORD) not in (None, password):
+        remedy = f"Give {KEYSTORE_PASSWORD} the value of keystore-password in that file."
+        changes.differs(f"{LOGIN} has another password for keystore files.", remedy)
 
 
 def _machine_files(home: Path, properties: Properties, changes: Changes) -> Files:
@@ -149,4 +165,5 @@ def _place(files: Files, properties: Properties, changes: Changes) -> None:
         with closing(ChosenPaths(properties)) as paths:
             changes.add("chosen paths", map(str, paths.renew(files)))
     except HsmError as error:
-        changes.differs("A chosen path does not have the home's file.", error.message)
+        remedy = "If you have changed the copy, move it away, and update again. Add your entries to the home's file."
+        changes.differs(error.message, remedy)
