@@ -151,11 +151,11 @@ def test_tests_in_the_same_terminal_leave_the_home_alone(records):
 
 def test_a_key_that_an_update_has_added_encrypts(records):
     records.edit("src/main/java/com/example/records/RecordCipher.java", "records-key", "archive-key")
-    new_line = block("local-new-key").text
-    records.edit("src/test/resources/hsmbridge.properties", "key.records", f"{new_line}key.records")
     package(records)
 
     with developer_of(records) as developer:
+        new_line = block("local-new-key").text
+        records.edit("src/test/resources/hsmbridge.properties", "key.records", f"{new_line}key.records")
         block("local-update-output").assert_shows(developer.types(block("local-update").text))
         with developer.serves(f"{WITH_HSMBRIDGE}java -jar target/records.jar", TOMCAT_READY) as port:
             developer.types(at_port(port, block("local-store").text))
