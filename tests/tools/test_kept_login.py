@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.importing.certificates import Certificate
 from bridge.jvm import jar_path
 from bridge.twin.keystore_file import trust_store
 from support.cli.command import ALICE, BOB, Cli, process
@@ -66,7 +67,7 @@ def test_a_file_with_another_password_is_asked_for(kept):
 def test_import_leaves_a_file_without_a_password(kept, authority, given):
     kept.make_signer(authority)
     root = ssl.PEM_cert_to_DER_cert(authority.certificate.read_text())
-    (kept.folder / "open.p12").write_bytes(trust_store({"root": root}, ""))
+    (kept.folder / "open.p12").write_bytes(trust_store({"root": Certificate(root)}, ""))
 
     tools = kept.changed(HSMBRIDGE_KEYSTORE_PASSWORD=given)
     assert "password" not in tools.hosted("import", "crt", "--keystore", "open.p12", quick=False)

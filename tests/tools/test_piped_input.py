@@ -8,6 +8,7 @@ import zipfile
 import jks
 import pytest
 
+from bridge.importing.certificates import Certificate
 from bridge.twin.keystore_file import trust_store
 from support.cli.pseudo_terminal import in_terminal
 from support.jvm.tools import EC_PAIR, QUICK, STORE, STOREPASS
@@ -50,7 +51,8 @@ def declared(signer):
     """The same with a keystore that has no password, like one that hsmbridge.properties declares."""
     chain = [ssl.PEM_cert_to_DER_cert((signer.folder / name).read_text()) for name in ("crt", "ca.pem")]
     name = b"signer".hex()
-    (signer.folder / "keys.p12").write_bytes(trust_store({name: chain[0], f"{name}.1": chain[1]}, ""))
+    entries = {name: Certificate(chain[0]), f"{name}.1": Certificate(chain[1])}
+    (signer.folder / "keys.p12").write_bytes(trust_store(entries, ""))
     return signer
 
 
