@@ -69,7 +69,7 @@ def test_the_mended_command_shows_no_other_password(signer):
 
 def test_the_file_of_a_declared_hsm_is_known_too(signer, authority):
     root = ssl.PEM_cert_to_DER_cert(authority.certificate.read_text())
-    (signer.folder / "keys.p12").write_bytes(keystore_file({"ca": [Certificate(root)]}))
+    (signer.folder / "keys.p12").write_bytes(keystore_file({"ca": [Certificate(root)]}, ""))
 
     assert "-storetype CloudHSM" in refused(signer, "keytool", *EC_PAIR, "-keystore", "keys.p12")
 
