@@ -73,6 +73,12 @@ def trust_store(certificates: Mapping[str, Certificate], password: str, onto: by
     return _file(_bags({alias: each.der for alias, each in certificates.items()}), password, onto)
 
 
+def has_password(content: bytes) -> bool:
+    """Return whether a PKCS#12 file has a MAC. Without one, ours open with any password."""
+    _version, _auth_safe, *mac_data = items(to_der(content))
+    return bool(mac_data)
+
+
 def _file(bags: Sequence[bytes], password: str, onto: bytes) -> bytes:
     safes = []
     iterations = _ITERATIONS if password else 0

@@ -47,8 +47,7 @@ def with_chains(
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"The new certificate of {each.key.label!r} needs the CA {label!r}, which is no pair with a CA's "
-                f"certificate in this home. Delete the keys and the keystore entry of {label!r}, or name another "
-                "issuer. Nothing was changed.",
+                f"certificate in this home. Nothing was changed. {first.remedy}",
             )
     return with_issued_certificates(settled, [each.key for each in settled], properties)
 

@@ -16,7 +16,7 @@ from bridge.text import MAX_FILE_BYTES, file_bytes
 from bridge.twin.home_files import in_pem
 from bridge.twin.issuing import authority_of, private_by_label
 from bridge.twin.keys import PlannedKey
-from bridge.twin.keystore_file import keystore_file, trust_store
+from bridge.twin.keystore_file import has_password, keystore_file, trust_store
 from bridge.twin.keystores import TEST_CA, Chains, further_keystores, keystores_of, password_of, roots_of
 from bridge.twin.plan import Plan
 from bridge.update.certificates import is_for
@@ -46,6 +46,8 @@ class HomeFiles:
         store = open_store(self._home / name, password, others)
         if password and store.password != password:
             self._changes.differs(f"{name} has another password.", store.remedy)
+        elif password and store.content and not has_password(store.content):
+            self._changes.differs(f"{name} has no password.", store.remedy)
         return store
 
     def add(self, keys: Sequence[PlannedKey]) -> None:

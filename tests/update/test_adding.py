@@ -69,6 +69,14 @@ def test_a_home_without_properties_gets_all_files_and_prints_their_variables(lap
     laptop.assert_is_up_to(FILE.read_text(), **ADMIN, HSM_USER="alice")
 
 
+def test_the_variable_names_the_owner_before_the_kept_login_does(laptop):
+    laptop.init("user.orders = test-password\nuser.batch = other-password")
+
+    laptop.update("key.data = aes 256", HSM_USER="batch")
+
+    assert laptop.key("data").owner == "batch"
+
+
 def test_the_copy_at_a_chosen_path_is_renewed(laptop):
     first = f"{FIRST}keystore = target/keys.p12\npkcs11-library = target/library.so\n"
     laptop.init(first)

@@ -82,6 +82,25 @@ def test_a_kept_password_that_does_not_open_the_new_files_is_named(laptop):
     assert laptop.differences(FIRST) == ["env.sh has another password for keystore files."]
 
 
+def test_a_file_without_the_new_password_is_named(laptop):
+    laptop.init()
+
+    assert laptop.differences(f"{FIRST}truststore-password = trusted") == ["truststore.p12 has no password."]
+
+
+def test_a_pair_becomes_a_ca_and_keeps_its_key(laptop):
+    laptop.init()
+    key = laptop.key("web")
+    text = FIRST.replace("web = p256", "web = p256 purpose=ca") + "key.a = p256 issuer=web"
+    FILE.write_text(text)
+
+    Path(re.search("Move (.*) away", laptop.refused(f"{UPDATE} --json"))[1]).unlink()
+
+    assert laptop.differences(text) == []
+    assert laptop.key("web") == key
+    laptop.assert_certifies("a")
+
+
 def test_an_imported_key_with_another_value_is_named(laptop):
     text = f"{FIRST}import.shop.pem ="
     generate = "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out shop.pem"

@@ -39,7 +39,7 @@ GROUPS = {
     },
     "Keys, certificates and the HSM": {
         "keys": Verb("commands.keys:keys", "List your keys in a table; `key list` prints JSON."),
-        "update": Verb("commands.update.command:update", "Add what a home lacks of hsmbridge.properties."),
+        "update": Verb("commands.update.command:update", "Bring a home up to hsmbridge.properties."),
         "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
         "certificate": Verb(
             "commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."

@@ -77,7 +77,7 @@ def _print(home: Path, updated: UpdatedHome) -> None:
     if LOGIN in added:
         commands.append(SHELL.read_script(home / LOGIN))
     if commands:
-        click.echo("For the variables of the new files, type:")
+        click.echo("For the variables of its files, type:")
         click.echo("\n".join(f"  {command}" for command in commands))
 
     by_remedy = defaultdict[str, list[str]](list)

@@ -45,7 +45,7 @@ from bridge.update.settings import Shape, add_declarations, compare_shape, compa
 
 
 class UpdatedHome(NamedTuple):
-    """``variables`` name the new files that no kept login names."""
+    """``variables`` name the files of a home that has got something, and has no kept login to name them."""
 
     plan: Plan
     changes: Changes
@@ -83,7 +83,9 @@ def update_home(home: Path, properties: Properties, twin: Iterable[Path], option
                 changes.add("KMS keys", add_kms_keys(default_home(), plan, passphrase))
 
             # The container ignores chosen paths, and gives out the files and follows the findings at each start.
-            variables = {} if adopt_plan(home, plan, count_hsms(cluster)) else _finish(home, properties, changes)
+            variables = (
+                {} if adopt_plan(home, plan, count_hsms(cluster)) else _update_machine(home, properties, changes)
+            )
 
         compare_shape(cluster, options.over(plan), changes)
         compare_switches(cluster, properties, changes)
@@ -97,7 +99,7 @@ def _log_in(cluster: Cluster, plan: Plan) -> Access:
     admin.log_in(session)
 
     kept = kept_login(cluster.home)
-    user = plan.properties.default_user or kept.get(USER) or setting(USER) or plan.user or ""
+    user = plan.properties.default_user or setting(USER) or kept.get(USER) or plan.user or ""
     if not user and plan.keys:
         user = ask(USER, "Crypto user for the new keys", require_name)
 
@@ -113,16 +115,14 @@ def _log_in(cluster: Cluster, plan: Plan) -> Access:
     return Access(session, user.lower(), password_of, store_passwords)
 
 
-def _finish(home: Path, properties: Properties, changes: Changes) -> Mapping[str, str]:
-    """Follow the lines that are about this machine. Return the variables of new files, unless the home keeps them."""
+def _update_machine(home: Path, properties: Properties, changes: Changes) -> Mapping[str, str]:
+    """Follow the lines that are about this machine. Return the variables of :class:`UpdatedHome`."""
     add_declarations(home, properties.declarations, changes)
     with translate_errors(home):
         files = _machine_files(home, properties, changes)
         _place(files, properties, changes)
         if not exists(home / LOGIN):
-            return variables_of(
-                {name: file for name, file in files.items() if file.name in changes.added.get("files", ())}
-            )
+            return variables_of(files) if changes.added else {}
         changes.add(LOGIN, add_to_login(home / LOGIN, variables_of(files)))
 
     _compare_login(home, properties, changes)
