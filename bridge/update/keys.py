@@ -21,7 +21,10 @@ from bridge.update.changes import Changes
 
 _COMPARED = {name: field for name, field in FIELDS.items() if field.attribute in (*CHOSEN, Attribute.TRUSTED)}
 
-_FOR_A_NEW_KEY = "For a new key, give this one another label, or delete it; of a pair, both halves. Then update again."
+_FOR_A_NEW_KEY = (
+    "For a new key, give this one another label, or both halves of a pair, and update again. "
+    "Your data still need the old key."
+)
 
 
 def matched_keys(planned: Sequence[PlannedKey], stored: Sequence[HsmObject], changes: Changes) -> list[PlannedKey]:
@@ -95,11 +98,19 @@ def _differences(planned: PlannedKey, key: HsmObject) -> Iterator[str]:
     if key.shared_with != wanted.shared_with:
         yield f"is shared with {_users(key)}, not with {_users(wanted)}"
 
+    for name, (actual, value) in _other_attributes(wanted, key).items():
+        has = f"no {name}" if actual == "0x" else f"{name}={actual}"
+        yield f"has {has}, not {value}"
+
+
+def _other_attributes(wanted: HsmObject, key: HsmObject) -> dict[str, tuple[str, str]]:
+    """Return by name what a key has and what it should have, as cloudhsm-cli writes them."""
     actual = _chosen(key)
-    for name, value in _chosen(wanted).items():
-        if name in actual and actual[name] != value:
-            has = f"no {name}" if actual[name] == b"" else f"{name}={_shown(name, actual[name])}"
-            yield f"has {has}, not {_shown(name, value)}"
+    return {
+        name: (_shown(name, actual[name]), _shown(name, value))
+        for name, value in _chosen(wanted).items()
+        if actual.get(name, value) != value
+    }
 
 
 def _remedy(wanted: HsmObject, key: HsmObject) -> str:
@@ -107,20 +118,22 @@ def _remedy(wanted: HsmObject, key: HsmObject) -> str:
     if kind_name(key.attributes) != kind_name(wanted.attributes) or key.owner != wanted.owner:
         return _FOR_A_NEW_KEY
 
-    actual = _chosen(key)
-    changed = {name: value for name, value in _chosen(wanted).items() if actual.get(name, value) != value}
-    commands = [
-        f"set-attribute --name {name} --value {for_shell(_shown(name, value))}" for name, value in changed.items()
-    ]
-    commands += [f"share --role crypto-user --username {name}" for name in sorted(wanted.shared_with - key.shared_with)]
-    commands += [
-        f"unshare --role crypto-user --username {name}" for name in sorted(key.shared_with - wanted.shared_with)
-    ]
+    commands = [_set_attribute(name, value) for name, (_, value) in _other_attributes(wanted, key).items()]
+    for user in sorted(wanted.shared_with ^ key.shared_with):
+        verb = "share" if user in wanted.shared_with else "unshare"
+        commands.append(f"{verb} --role crypto-user --username {user}")
     if not commands:
         return _FOR_A_NEW_KEY
+    return f"{_to_run(commands, key)}, as far as the HSM allows that. {_FOR_A_NEW_KEY}"
 
-    whole = ", ".join(f"`hsmbridge key {each} --filter key-reference=0x{key.handle:x}`" for each in commands)
-    return f"As {key.owner}, run {whole}, as far as the HSM allows that. {_FOR_A_NEW_KEY}"
+
+def _set_attribute(name: str, value: str) -> str:
+    return f"set-attribute --name {name} --value {for_shell(value)}"
+
+
+def _to_run(commands: Sequence[str], key: HsmObject) -> str:
+    whole = (f"`hsmbridge key {each} --filter key-reference=0x{key.handle:x}`" for each in commands)
+    return f"As {key.owner}, run {', '.join(whole)}"
 
 
 def _has_value(key: HsmObject, planned: PlannedKey) -> bool:
@@ -146,19 +159,17 @@ def _completing(
     ``public`` has the cluster's public keys by their values.
     """
     for each in missing:
+        label = each.key.label
         alike = [key for key in present if kind_name(key.attributes) == kind_name(each.key.attributes)]
         private = next((key for key in alike if key.object_class is not PUBLIC), None)
-        if private and each.key.object_class is PUBLIC:
-            if other := public.get(private.attributes[Attribute.PUBLIC_KEY_INFO]):
-                remedy = _remedy(
-                    replace(other, attributes={**other.attributes, Attribute.LABEL: each.key.label}), other
-                )
-                changes.differs(f"The public key {each.key.label!r} has the label {other.label!r}.", remedy)
-            else:
-                yield replace(each, value=private.key)
+        relabelled = public.get(private.attributes[Attribute.PUBLIC_KEY_INFO]) if private else None
+
+        if each.key.object_class is PUBLIC and relabelled:
+            remedy = f"{_to_run([_set_attribute('label', label)], relabelled)}."
+            changes.differs(f"The public key {label!r} has the label {relabelled.label!r}.", remedy)
+        elif each.key.object_class is PUBLIC and private:
+            yield replace(each, value=private.key)
         elif alike and all(_has_value(key, each) for key in alike):
             yield each
         else:
-            changes.differs(
-                f"The key {each.key.label!r} is missing, and would not fit {present[0].label!r}.", _FOR_A_NEW_KEY
-            )
+            changes.differs(f"The key {label!r} is missing, and would not fit {present[0].label!r}.", _FOR_A_NEW_KEY)
