@@ -29,6 +29,7 @@ _READ_ONLY = re.compile("Derive|Describe|Filter|Get|List|(?:En|De)(?:crypt|capsu
 """Prefixes of read-only operations, whose responses are not logged."""
 
 _MIN_FREE_BYTES = 1024 * 1024  # on the disk, to store a change and its event
+_UUID_WITH_TIME = 7
 _MAX_FIELD_LENGTH = 100_000  # CloudTrail omits larger fields
 
 
@@ -109,7 +110,7 @@ def _common_fields(place: Place, source: str, name: str) -> dict[str, Any]:
         "eventName": name,
         "awsRegion": place.region,
         "responseElements": None,
-        "eventID": str(uuid.uuid4()),
+        "eventID": str(uuid.uuid7()),  # see time_of
         "readOnly": False,
         "eventType": "AwsServiceEvent",
         "managementEvent": True,
@@ -205,3 +206,11 @@ def _json_default(value: object) -> str:
     if isinstance(value, datetime):
         return value.isoformat()
     return str(value)
+
+
+def time_of(event: Mapping[str, Any]) -> float:
+    """Return when an event was logged. Its ``eventTime`` has whole seconds, but an ID of version 7 has milliseconds."""
+    identifier = uuid.UUID(event["eventID"])
+    if identifier.version == _UUID_WITH_TIME:
+        return identifier.time / 1000
+    return datetime.fromisoformat(event["eventTime"]).timestamp()

@@ -165,18 +165,11 @@ class Ec2(Service):
             {
                 "GroupId": cluster["SecurityGroup"],
                 "GroupName": f"cloudhsm-{cluster['ClusterId']}-sg",
-                "Description": f"CloudHSM managed security group for {cluster['ClusterId']}",
+                "Description": f"Security group for CloudHSM cluster {cluster['ClusterId']}",
                 "VpcId": cluster["VpcId"],
                 "OwnerId": call.place.account,
-                "IpPermissions": [
-                    {
-                        "IpProtocol": "tcp",
-                        "FromPort": 2223,
-                        "ToPort": 2225,
-                        "UserIdGroupPairs": [{"GroupId": cluster["SecurityGroup"], "UserId": call.place.account}],
-                    }
-                ],
-                "IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}],
+                "IpPermissions": [_within(cluster["SecurityGroup"], call.place.account)],
+                "IpPermissionsEgress": [_within(cluster["SecurityGroup"], call.place.account)],
             }
             for cluster in self._records.all(CLUSTER, call.place).values()
             if cluster["State"] != "DELETED"
@@ -411,3 +404,9 @@ def _requested_tags(params: Mapping[str, Any]) -> dict[str, str]:
     for specification in params.get("TagSpecifications") or ():
         tags |= tag_dict(specification.get("Tags"))
     return tags
+
+
+def _within(group: str, account: str) -> Record:
+    """Return the rule that opens the HSMs' ports to the members of a security group."""
+    pairs = [{"GroupId": group, "UserId": account}]
+    return {"IpProtocol": "tcp", "FromPort": 2223, "ToPort": 2225, "UserIdGroupPairs": pairs}

@@ -100,14 +100,14 @@ class Clusters(BackupRetention, Waiting):
 
     def _require_subnets(self, place: Place, identifiers: list[str]) -> Sequence[SubnetRecord]:
         try:
-            subnets = self.subnets.find(place, identifiers)
+            subnets = self.subnets.find(place, list(dict.fromkeys(identifiers)))
         except AwsError as error:
-            raise invalid(error.message) from None
+            raise AwsError("CloudHsmResourceNotFoundException", error.message) from None
 
-        if len({subnet["AvailabilityZone"] for subnet in subnets}) < len(identifiers):
+        if len({subnet["AvailabilityZone"] for subnet in subnets}) < len(subnets):
             raise invalid("Only one subnet can be specified for each Availability Zone.")
         if len({subnet["VpcId"] for subnet in subnets}) > 1:
-            raise invalid("The subnets of a cluster must be in one VPC.")
+            raise invalid("All the subnets provided must be in the same VPC.")
         return subnets
 
     def describe_clusters(self, call: Call) -> Record:

@@ -21,7 +21,6 @@ class CloudHsm(Hsms, Backups, Tags, StateTransitions, Service):
     """The service ``cloudhsmv2``."""
 
     source = "cloudhsm.amazonaws.com"
-    denied = "CloudHsmAccessDeniedException"
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """Return the permissions, as the service authorization reference lists them.

@@ -20,7 +20,10 @@ class Tags(Resources):
 
     def _tagged_record(self, call: Call) -> ClusterRecord | BackupRecord:
         identifier = call.params["ResourceId"]
-        return self.require(kind_of(identifier), call.place, identifier)
+        try:
+            return self.require(kind_of(identifier), call.place, identifier)
+        except AwsError as error:
+            raise AwsError(error.code, f"The resource '{identifier}' was not found.") from None
 
     def tag_resource(self, call: Call) -> None:
         added = tag_dict(new_tags(call.params["TagList"]))

@@ -19,6 +19,7 @@ _MAX_QUOTED_LENGTH = 1024
 _SEPARATORS = r" \u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000"
 _SIGNS = r"!-/:-@\[-`{-~\u00a1-\u00bf\u2010-\u27ff"
 _JAVA_CLASSES: Mapping[str, str] = {
+    r"\p{ASCII}": r"[\x00-\x7f]",
     r"\p{L}": r"\w",
     r"\p{N}": r"\w",
     r"\p{Z}": _SEPARATORS,
@@ -31,8 +32,14 @@ _JAVA_CLASSES: Mapping[str, str] = {
 }
 """Python's spelling of the Java character classes in the models' patterns."""
 
-_PATTERN_OVERRIDES = {"XksProxyUriEndpointType": r"https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?"}
-"""Replacements for the patterns of shapes: local proxies need a port."""
+_PATTERN_OVERRIDES = {
+    "CustomKeyStoreIdType": r"^\p{ASCII}+$",  # KMS checks it, though its model does not say so
+    "XksProxyUriEndpointType": r"https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?",  # local proxies need a port
+}
+"""Replacements for the patterns of shapes."""
+
+_UNLISTED_VALUES = {"ENCAPSULATE_DECAPSULATE"}  # KMS accepts it, but leaves it out of its message
+_VALIDATION_CODES = {"logs": "InvalidParameterException", "cloudhsmv2": "CloudHsmInvalidRequestException"}
 
 
 @cache
@@ -87,10 +94,7 @@ class InvalidInput(AwsError):
     """An error for input that violates the model, at ``paths`` such as ``tagList.1.member.key``."""
 
     def __init__(self, violations: Mapping[str, str], service_name: str) -> None:
-        code = "ValidationException"
-        if service_name == "logs":
-            code = "InvalidParameterException"
-
+        code = _VALIDATION_CODES.get(service_name, "ValidationException")
         errors = "error" if len(violations) == 1 else "errors"
         super().__init__(code, f"{len(violations)} validation {errors} detected: {'; '.join(violations)}")
         self.paths = tuple(violations.values())
@@ -163,6 +167,15 @@ def _violations(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]
 
 
 def _broken_rules(shape: Shape, value: Any) -> Iterator[str]:
+    rules = shape.metadata
+    if isinstance(value, str):
+        wanted = _PATTERN_OVERRIDES.get(shape.name, rules.get("pattern"))
+        if wanted and not pattern(wanted).fullmatch(value):
+            yield f"satisfy regular expression pattern: {wanted}"
+        if rules.get("enum") and value not in rules["enum"]:
+            listed = (each for each in rules["enum"] if each not in _UNLISTED_VALUES)
+            yield f"satisfy enum value set: [{', '.join(listed)}]"
+
     if isinstance(value, str | bytes | list | dict):
         size = len(value)
         what = "have length"
@@ -170,18 +183,10 @@ def _broken_rules(shape: Shape, value: Any) -> Iterator[str]:
         size = value
         what = "have value"
 
-    rules = shape.metadata
     if "max" in rules and size > rules["max"]:
         yield f"{what} less than or equal to {rules['max']}"
     if "min" in rules and size < rules["min"]:
         yield f"{what} greater than or equal to {rules['min']}"
-
-    if isinstance(value, str):
-        wanted = _PATTERN_OVERRIDES.get(shape.name, rules.get("pattern"))
-        if wanted and not pattern(wanted).fullmatch(value):
-            yield f"satisfy regular expression pattern: {wanted}"
-        if rules.get("enum") and value not in rules["enum"]:
-            yield f"satisfy enum value set: [{', '.join(rules['enum'])}]"
 
 
 def _is_secret(shape: Shape) -> bool:
@@ -216,7 +221,7 @@ def pattern(text: str) -> re.Pattern[str]:
 
 
 def _shorten(value: Any) -> str:
-    text = str(value)
+    text = f"[{', '.join(map(str, value))}]" if isinstance(value, list) else str(value)
     if len(text) <= _MAX_QUOTED_LENGTH:
         return text
     return f"{text[:_MAX_QUOTED_LENGTH]}..."

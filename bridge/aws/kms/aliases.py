@@ -68,8 +68,12 @@ class Aliases(KmsKeys):
     def create_alias(self, call: Call) -> None:
         name = call.params["AliasName"]
         _require_customer_alias(name)
-        if name == "alias/" or ":" in name:
-            raise AwsError("InvalidAliasNameException", "An alias needs a name without a colon after alias/.")
+        if name.lower().startswith(_AWS_PREFIX):
+            raise _reserved_name()
+        if ":" in name:
+            raise invalid_input(f"{name} contains invalid characters for an alias")
+        if name == "alias/":
+            raise AwsError("InvalidAliasNameException", "An alias needs a name after alias/.")
 
         with self.records.transaction():
             if self.records.get(ALIAS, call.place, name):
@@ -171,5 +175,8 @@ def _require_customer_alias(name: str) -> None:
             "Please see https://docs.aws.amazon.com/kms/latest/developerguide/kms-alias.html"
         )
     if name.startswith(_AWS_PREFIX):
-        message = "The alias name for a customer managed CMK cannot begin with alias/aws/."
-        raise AwsError("NotAuthorizedException", message)
+        raise _reserved_name()
+
+
+def _reserved_name() -> AwsError:
+    return AwsError("NotAuthorizedException", "The alias name for a customer managed CMK cannot begin with alias/aws/.")

@@ -27,7 +27,7 @@ from bridge.aws.kms.key_records import (
     replicas,
     sync_replica,
 )
-from bridge.aws.kms.key_specs import key_class
+from bridge.aws.kms.key_specs import key_class, require_algorithm
 from bridge.aws.kms.key_state_checks import (
     PENDING_DELETION,
     check_replica_ready,
@@ -45,7 +45,7 @@ _RETRY_SECONDS = 10.0
 _log = logging.getLogger(__name__)
 
 _IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
-_ARN = re.compile(r"arn:aws[a-z-]*:kms:([a-z0-9-]+):([0-9]{12}):(key|alias)/(.+)")
+_ARN = re.compile(r"(arn:[^:]+:[^:]+:[^:]*):([^:]*):([^/]+)/(.+)")
 
 _BAD_DATA = {ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE}
 _BAD_INPUT = {ReturnCode.PUBLIC_KEY_INVALID, ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE}
@@ -74,9 +74,9 @@ class KmsBase:
             alias: also accept the name or ARN of an alias.
 
         Raises:
-            AwsError: ``NotFoundException`` if there is no such key or alias, but ``AccessDeniedException`` for a
-                missing key of another account. ``InvalidArnException`` for a malformed ARN, or an alias that is not
-                accepted. ``ValidationException`` for an alias as the target of an alias.
+            AwsError: ``NotFoundException`` for a malformed name or a missing key or alias, but
+                ``AccessDeniedException`` for a missing key of another account. ``InvalidArnException`` for an alias
+                that is not accepted. ``ValidationException`` for an alias as the target of an alias.
         """
         place, kind, identifier = _parse_key_name(call.place, name)
         if kind == "alias" and alias:
@@ -202,15 +202,17 @@ class KmsBase:
             raise invalid_state(f"The custom key store {key['CustomKeyStoreId']} is not connected.")
         return store
 
-    def find_and_use(self, call: Call, usage: str) -> KmsKey:
+    def find_and_use(self, call: Call, usage: str, algorithm: str = "") -> KmsKey:
         """Find the call's key, also by alias, and call :meth:`begin_use`."""
         key = self.find(call, call.params["KeyId"], alias=True)
-        self.begin_use(call, key, usage)
+        self.begin_use(call, key, usage, algorithm)
         return key
 
-    def begin_use(self, call: Call, key: KmsKey, usage: str) -> None:
-        """Check that a key is usable, stop a dry run, and count the use for the quotas."""
+    def begin_use(self, call: Call, key: KmsKey, usage: str, algorithm: str = "") -> None:
+        """Check that a key is usable, with the algorithm if one is given, stop a dry run, and count the use."""
         self.require_usable(call, key, usage)
+        if algorithm:
+            require_algorithm(key, algorithm)
         stop_if_dry_run(call)
         if call.operation != "GetPublicKey":
             count_use(call, key)
@@ -293,12 +295,15 @@ def _parse_key_name(here: Place, name: str) -> tuple[Place, str, str]:
 
     arn = _ARN.fullmatch(name)
     if arn is None:
-        raise AwsError("InvalidArnException", f"Invalid arn {name}")
+        raise not_found(f"Invalid arn {name}")
 
-    region, account, kind, identifier = arn.groups()
-    if region != here.region:
-        raise not_found(f"Invalid arn {region}")
-    return Place(account, region), kind, identifier
+    start, account, kind, identifier = arn.groups()
+    for part, expected in zip(start.split(":"), here.arn("kms", "").split(":"), strict=False):
+        if part != expected:
+            raise not_found(f"Invalid arn {part or name}")
+    if kind not in ("key", "alias"):
+        raise not_found(f"Invalid arn {name}")
+    return Place(account, here.region), kind, identifier
 
 
 def _action_on_key(call: Call, name: str) -> str:

@@ -13,7 +13,7 @@ from bridge.aws.core.records import Place, Record, public_fields
 from bridge.aws.core.service import EVENT, Call
 from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
-from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
+from bridge.aws.kms.key_specs import SYMMETRIC
 from bridge.aws.kms.key_store_checks import check_disconnected, check_no_mutual_tls, check_password_form, disconnection
 from bridge.aws.kms.model import (
     CONNECTED,
@@ -293,10 +293,7 @@ class KeyStores(KmsBase):
                 raise AwsError("XksProxyUriInUseException", f"{address} belongs to {other['CustomKeyStoreName']}.")
 
     def _external_key_fields(self, call: Call, store: KeyStore) -> StoreLink:
-        name = call.params.get("XksKeyId")
-        if not name:
-            raise invalid_input("XksKeyId is required for a key in an external key store.")
-
+        name = call.params["XksKeyId"]
         for key in self.records.all(KEY, call.place).values():
             is_in_store = key.get("CustomKeyStoreId") == store["CustomKeyStoreId"]
             if is_in_store and key["XksKeyConfiguration"]["Id"] == name:
@@ -325,16 +322,12 @@ class KeyStores(KmsBase):
         """Return the fields that tie a new key to its store, if it has one.
 
         Raises:
-            AwsError: ``UnsupportedOperationException`` for a spec that the store cannot hold, ``ValidationException``
-                for the wrong origin, ``CustomKeyStoreInvalidStateException`` if the store is not connected, and the
-                errors of CreateKey for an unfit cluster or external key.
+            AwsError: ``ValidationException`` for the wrong origin, ``CustomKeyStoreInvalidStateException`` if the
+                store is not connected, and the errors of CreateKey for an unfit cluster or external key.
         """
         if "CustomKeyStoreId" not in call.params:
             return {}
         if spec != SYMMETRIC:
-            fits = SPECS[spec].is_pair and ENCAPSULATE not in SPECS[spec].algorithms  # CloudHSM has no ML-KEM
-            if not (self.asymmetric and fits and call.params["Origin"] != EXTERNAL):
-                raise unsupported(f"KeySpec {spec} is not supported for Origin {call.params['Origin']}.")
             call.findings.use("key-pairs-in-key-store", spec)
 
         self.clusters.run_due_tasks(call.now)
@@ -408,7 +401,7 @@ def _name_in_use(store: KeyStore) -> AwsError:
 
 def inactive_cluster(cluster: ClusterRecord) -> AwsError:
     """Return the error for a cluster that is not active."""
-    message = f"{cluster['ClusterId']} is {cluster['State']}: initialize and activate it."
+    message = f"Cluster is not active. {cluster['ClusterId']} is {cluster['State']}: initialize and activate it."
     return AwsError("CloudHsmClusterNotActiveException", message)
 
 

@@ -32,13 +32,12 @@ class Encryption(KmsBase):
 
     def encrypt(self, call: Call) -> Record:
         params = call.params
-        key = self.find_and_use(call, ENCRYPT)
         algorithm = params.get("EncryptionAlgorithm") or SYMMETRIC
+        key = self.find_and_use(call, ENCRYPT, algorithm)
         blob = self._encrypt(call, key, params["Plaintext"], params.get("EncryptionContext"), algorithm)
         return with_event(key, {"CiphertextBlob": blob, "KeyId": key["Arn"], "EncryptionAlgorithm": algorithm})
 
     def _encrypt(self, call: Call, key: KmsKey, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
-        require_algorithm(key, algorithm)
         if algorithm in OAEP:
             _require_oaep_size(key["KeySpec"], algorithm, data)
         _require_values(context)
@@ -102,8 +101,9 @@ class Encryption(KmsBase):
         """
         blob = call.params.get("CiphertextBlob")
         modifiers = call.params.get("DryRunModifiers") or ()
-        is_ignored = call.params.get("DryRun") and "IGNORE_CIPHERTEXT" in modifiers
-        if is_ignored or algorithm not in (None, SYMMETRIC):
+        if modifiers and not call.params.get("DryRun"):
+            raise invalid_input("DryRunModifiers can only be specified when DryRun is true")
+        if "IGNORE_CIPHERTEXT" in modifiers or algorithm not in (None, SYMMETRIC):
             if name is None:
                 raise invalid_input("KeyId must not be null")
             named = self.find(call, name, alias=True)
@@ -133,8 +133,7 @@ class Encryption(KmsBase):
         raise AwsError("AccessDeniedException", concealed_denial(call, action))
 
     def _decrypt(self, call: Call, key: KmsKey, source: Ciphertext, context: Context, algorithm: str) -> bytes:
-        self.begin_use(call, key, ENCRYPT)
-        require_algorithm(key, algorithm)
+        self.begin_use(call, key, ENCRYPT, algorithm)
 
         number, parameter = _mechanism(algorithm, context)
         try:
@@ -161,6 +160,7 @@ class Encryption(KmsBase):
         key, source = self.resolve_ciphertext(call, params.get("SourceKeyId"), before)
         target = self.find(call, params["DestinationKeyId"], alias=True)
         self.require_usable(call, target, ENCRYPT)
+        require_algorithm(target, after)
 
         plaintext = self._decrypt(call, key, source, params.get("SourceEncryptionContext"), before)
         blob = self._encrypt(call, target, plaintext, params.get("DestinationEncryptionContext"), after)
@@ -183,7 +183,7 @@ class Encryption(KmsBase):
         if ("KeySpec" in params) == ("NumberOfBytes" in params):
             raise invalid_input("Please specify either number of bytes or key spec.")
 
-        key = self.find_and_use(call, ENCRYPT)
+        key = self.find_and_use(call, ENCRYPT, SYMMETRIC)
         plaintext = secrets.token_bytes(params.get("NumberOfBytes") or _DATA_KEY_BYTES[params["KeySpec"]])
         blob = self._encrypt(call, key, plaintext, params.get("EncryptionContext"))
 
@@ -198,7 +198,7 @@ class Encryption(KmsBase):
         key = self.find(call, params["KeyId"], alias=True)
         if "CustomKeyStoreId" in key:
             raise wrong_origin(key)
-        self.begin_use(call, key, ENCRYPT)
+        self.begin_use(call, key, ENCRYPT, SYMMETRIC)
 
         pair = generate_pair(params["KeyPairSpec"])
         private = encode(pair)

@@ -3,48 +3,42 @@
 from __future__ import annotations
 
 import base64
+import hashlib
+import json
 import re
 import secrets
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
 
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.findings import PROPAGATION_SECONDS
 from bridge.aws.core.pagination import kms_page
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call, Granted, Resource
-from bridge.aws.iam.authorization import account_names, require_permission
+from bridge.aws.iam.authorization import account_names, concealed_denial, require_permission
 from bridge.aws.iam.policies import is_principal
 from bridge.aws.kms.base import KmsBase, stop_if_dry_run
 from bridge.aws.kms.condition_keys import call_conditions, constraint_conditions, constraints_of, key_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_records import place_of, place_of_arn, without
-from bridge.aws.kms.key_specs import AGREE, DATA_KEY_OPERATIONS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
+from bridge.aws.kms.key_specs import AGREE, DATA_KEY_OPERATIONS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_enabled
 from bridge.aws.kms.model import GRANT, Grant, GrantConstraints, GrantTerms, KmsKey
 from bridge.aws.kms.quotas import MAX_CONSTRAINT_PAIRS, MAX_CONSTRAINT_VALUE, MAX_GRANTS_PER_KEY
 
-_BY_USAGE = {
-    ENCRYPT: {"Encrypt", "Decrypt", "ReEncryptFrom", "ReEncryptTo"},
-    SIGN: {"Sign", "Verify"},
-    MAC: {"GenerateMac", "VerifyMac"},
-    AGREE: {"DeriveSharedSecret"},
-    ENCAPSULATE: {"Encapsulate", "Decapsulate"},
+_BY_USAGE = {  # in the order of AWS's messages
+    ENCRYPT: ("Decrypt", "Encrypt", "ReEncryptFrom", "ReEncryptTo"),
+    SIGN: ("Sign", "Verify"),
+    MAC: ("GenerateMac", "VerifyMac"),
+    AGREE: ("DeriveSharedSecret",),
+    ENCAPSULATE: ("Encapsulate", "Decapsulate"),
 }
 _TOKEN = re.compile(r"arn:[^: ]+:kms:[^: ]+:[0-9]{12}:key/(?:mrk-)?[0-9a-f-]+ [0-9a-f]{64}")  # after Base64
 
 _GRANTEES = {"GranteePrincipal", "GranteeServicePrincipal"}
 _RETIRING = {"RetiringPrincipal", "RetiringServicePrincipal"}
-_FOR_ALL_KEYS = {"CreateGrant", "RetireGrant", "DescribeKey"}
+_FOR_ALL_KEYS = ("CreateGrant", "RetireGrant", "DescribeKey")
 _PAGE_SIZE = 50
-
-
-class GrantToken(NamedTuple):
-    """The content of a grant token."""
-
-    key_arn: str
-    grant_id: str
 
 
 class Grants(KmsBase):
@@ -59,13 +53,16 @@ class Grants(KmsBase):
 
         with self.records.transaction():
             known = self._grants_of(key)
+            name = wanted.get("Name")
+            identifier = _digest(wanted) if name else secrets.token_hex(32)
             for grant in known:
-                if "Name" in wanted and wanted == without(grant, "GrantId", "CreationDate"):
+                # Not by their IDs, which were random before version 0.9.0.
+                if name and grant.get("Name") == name and _digest(grant) == identifier:
                     return _grant_response(grant)
 
             if len(known) >= MAX_GRANTS_PER_KEY:
                 raise limit_exceeded(f"{key['Arn']} has {MAX_GRANTS_PER_KEY} grants, which is the limit.")
-            grant = {**wanted, "GrantId": secrets.token_hex(32), "CreationDate": call.now}
+            grant = {**wanted, "GrantId": identifier, "CreationDate": call.now}
             self.records.put(GRANT, place_of(key), grant["GrantId"], grant)
         return _grant_response(grant)
 
@@ -84,6 +81,9 @@ class Grants(KmsBase):
         here = call.place
         if f"::{here.account}:" not in wanted or "RetiringServicePrincipal" in call.params:
             raise invalid_input("Specify a RetiringPrincipal in your account, and no service principal.")
+        if not is_principal(wanted):
+            raise AwsError("InvalidArnException", f"ARN is not valid: {wanted}")
+        _check_principal(call, wanted)
 
         # Include the grants for keys of other accounts.
         grants = [grant for place, _, grant in self.records.scan(GRANT) if place.region == here.region]
@@ -136,18 +136,23 @@ class Grants(KmsBase):
     def _grant_to_retire(self, call: Call) -> Grant:
         params = call.params
         if token := params.get("GrantToken"):
-            arn, identifier = parse_grant_token(token)
-        elif "KeyId" in params and "GrantId" in params:
-            arn = self.find(call, params["KeyId"])["Arn"]
-            identifier = params["GrantId"]
-        else:
+            return self._find_grant(*_parse_token(token))
+        if "KeyId" not in params or "GrantId" not in params:
             raise invalid_input("Specify either a GrantToken, or both KeyId and GrantId.")
-        return self._find_grant(arn, identifier)
+        if not params["KeyId"].startswith("arn:"):
+            raise not_found(f"Invalid arn {params['KeyId']}. RetireGrant takes the ARN of a key, and not its ID.")
+
+        key = self.find(call, params["KeyId"])
+        try:
+            return self._find_grant(key["Arn"], params["GrantId"])
+        except AwsError:
+            # Only the grant could have allowed the call.
+            raise AwsError("AccessDeniedException", concealed_denial(call, "kms:RetireGrant")) from None
 
     def _find_grant(self, key_arn: str, identifier: str) -> Grant:
         grant = self.records.get(GRANT, place_of_arn(key_arn), identifier)
         if grant is None or grant["KeyId"] != key_arn:
-            raise not_found(f"Grant {identifier} does not exist.")
+            raise not_found(f"Grant ID {identifier} not found")
         return grant
 
     def is_granted(self, call: Call, key: KmsKey, action: str, context: Mapping[str, str] | None, own: bool) -> Granted:
@@ -169,14 +174,14 @@ class Grants(KmsBase):
         names = {call.caller.principal, call.caller.arn}
         if own:
             names.update(account_names(call.caller))
-        with_token = {parse_grant_token(token).grant_id for token in call.params.get("GrantTokens") or ()}
+        tokens = call.params.get("GrantTokens") or ()  # AWS ignores those that it has not issued
 
         grants = [grant for grant in self._grants_of(key) if _allows(grant, names, needed, context)]
         if not grants:
             return Granted.NO
 
         for grant in grants:
-            if grant["GrantId"] in with_token or call.now - grant["CreationDate"] >= PROPAGATION_SECONDS:
+            if _token(grant) in tokens or call.now - grant["CreationDate"] >= PROPAGATION_SECONDS:
                 return Granted.YES
         return Granted.TOO_NEW
 
@@ -190,8 +195,7 @@ def _requested_terms(call: Call, key: KmsKey) -> GrantTerms:
         raise invalid_input("Name one grantee, and at most one retiring principal or service principal.")
 
     operations = list(dict.fromkeys(params["Operations"]))
-    if impossible := set(operations) - _grantable_operations(key):
-        raise invalid_input(f"A grant for {key['Arn']} cannot have the operation {min(impossible)}.")
+    _require_grantable(key, operations)
 
     for member in ("GranteePrincipal", "RetiringPrincipal"):
         if principal := params.get(member):
@@ -221,13 +225,24 @@ def _requested_terms(call: Call, key: KmsKey) -> GrantTerms:
     return terms
 
 
-def _grantable_operations(key: KmsKey) -> set[str]:
-    operations = _BY_USAGE[key["KeyUsage"]] | _FOR_ALL_KEYS
+def _digest(terms: GrantTerms) -> str:
+    """Return the ID of a named grant: with AWS, the same terms give the same one, even after it was revoked."""
+    content = without(terms, "GrantId", "CreationDate") | {"Operations": sorted(terms["Operations"])}
+    return hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()
+
+
+def _require_grantable(key: KmsKey, operations: Sequence[str]) -> None:
+    is_pair = SPECS[key["KeySpec"]].is_pair
+    valid = [*_FOR_ALL_KEYS, *(["GetPublicKey"] if is_pair else []), *_BY_USAGE[key["KeyUsage"]]]
     if key["KeySpec"] == SYMMETRIC:
-        return operations | DATA_KEY_OPERATIONS
-    if key["KeyUsage"] == MAC:
-        return operations
-    return operations | {"GetPublicKey"}
+        valid += DATA_KEY_OPERATIONS
+
+    if impossible := [operation for operation in operations if operation not in valid]:
+        raise invalid_input(
+            f"Operations [{', '.join(impossible)}] are not supported when creating a grant for "
+            f"{'an asymmetric' if is_pair else 'a symmetric'} KMS key with key usage {key['KeyUsage']}. "
+            f"Valid operations are [{', '.join(valid)}]"
+        )
 
 
 def _check_principal(call: Call, principal: str) -> None:
@@ -300,22 +315,25 @@ def _pairs(context: Mapping[str, str]) -> Counter[tuple[str, str]]:
 
 
 def _grant_response(grant: Grant) -> Record:
-    token = base64.b64encode(f"{grant['KeyId']} {grant['GrantId']}".encode()).decode()
-    return {"GrantId": grant["GrantId"], "GrantToken": token}
+    return {"GrantId": grant["GrantId"], "GrantToken": _token(grant)}
 
 
-def parse_grant_token(token: str) -> GrantToken:
-    """Decode a grant token. Its grant need not exist.
+def _token(grant: Grant) -> str:
+    return base64.urlsafe_b64encode(f"{grant['KeyId']} {grant['GrantId']}".encode()).decode().rstrip("=")
+
+
+def _parse_token(token: str) -> tuple[str, str]:
+    """Return the key's ARN and the grant's ID in a grant token. The grant need not exist.
 
     Raises:
         AwsError: ``InvalidGrantTokenException`` if it is malformed.
     """
     try:
-        text = base64.b64decode(token, validate=True).decode()
+        text = base64.b64decode(token + "=" * (-len(token) % 4), b"-_", validate=True).decode()
     except ValueError:
         text = ""
     if not _TOKEN.fullmatch(text):
         raise AwsError("InvalidGrantTokenException", "The grant token is invalid.")
 
     key_arn, _, grant_id = text.rpartition(" ")
-    return GrantToken(key_arn, grant_id)
+    return key_arn, grant_id

@@ -196,7 +196,9 @@ def _require_expected(key: KmsKey, params: Mapping[str, Any], identifier: str) -
 
     if is_new and not is_replica(key):
         if identifier in known:
-            raise _incorrect_material(f"{name} already has the key material {identifier}.")
+            raise _incorrect_material(
+                f"Key material (id: {identifier}) being imported as {_NEW} is already associated with KMS key {name}."
+            )
         if "_next" in key:
             raise invalid_state(
                 f"New key material (id: {identifier}) cannot be imported into KMS key {name}, "

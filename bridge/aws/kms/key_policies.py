@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import Any
@@ -30,6 +31,7 @@ from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 
 _DEFAULT = "default"
 _RAM_POLICY = "AWS_RAM"
+_ACCOUNT_ARN = re.compile(r"arn:aws[a-z-]*:iam::([0-9]{12}):root")
 _MALFORMED = "MalformedPolicyDocumentException"
 _malformed = partial(AwsError, _MALFORMED)
 
@@ -50,10 +52,12 @@ def parse_key_policy(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any
 
 
 def _has_effect(statement: Mapping[str, Any]) -> bool:
-    """KMS accepts a statement without an action or a resource, but ignores it (guide, "key-policy-elements")."""
-    has_action = "Action" in statement or "NotAction" in statement
-    has_resource = "Resource" in statement or "NotResource" in statement
-    return has_action and has_resource
+    """KMS ignores a statement without an action or a resource (guide, "key-policy-elements")."""
+    return ("Action" in statement or "NotAction" in statement) and _has_resource(statement)
+
+
+def _has_resource(statement: Mapping[str, Any]) -> bool:
+    return "Resource" in statement or "NotResource" in statement
 
 
 def default_policy(place: Place) -> str:
@@ -76,7 +80,7 @@ def requested_policy(call: Call, key: str = "") -> str:
     if text is None:
         return default_policy(call.place)
 
-    size = policy_size(text)
+    size = policy_size(_ACCOUNT_ARN.sub(r"\1", text))  # KMS counts only the number of such a principal
     if size > MAX_POLICY_SIZE:
         raise limit_exceeded(
             f"Keys support only policies up to {MAX_POLICY_SIZE} characters long in this region. "
@@ -87,6 +91,8 @@ def requested_policy(call: Call, key: str = "") -> str:
         policy = read_policy(text, KEY_POLICY)
     except AwsError as error:
         raise _malformed(error.message) from None
+    if not all(map(_has_resource, as_list(policy["Statement"]))):
+        raise _malformed('Missing required field Resource. Add "Resource": "*" to each statement.')
 
     for _, name in principals_of(policy):
         if not call.principal_exists(name):
@@ -144,6 +150,9 @@ class KeyPolicies(KmsBase):
 
     def get_key_policy(self, call: Call) -> Record:
         name = call.params.get("PolicyName", _DEFAULT)
+        if name not in (_DEFAULT, _RAM_POLICY):
+            raise invalid_input("Invalid policy name")
+
         key = self.find(call, call.params["KeyId"])
         policy = _policies(key).get(name)
         if not policy:

@@ -22,12 +22,12 @@ AGREE = "KEY_AGREEMENT"
 ENCAPSULATE = "ENCAPSULATE_DECAPSULATE"
 SYMMETRIC = "SYMMETRIC_DEFAULT"
 
-DATA_KEY_OPERATIONS = {
+DATA_KEY_OPERATIONS = (
     "GenerateDataKey",
     "GenerateDataKeyWithoutPlaintext",
     "GenerateDataKeyPair",
     "GenerateDataKeyPairWithoutPlaintext",
-}
+)
 
 ALGORITHM_FIELDS: Mapping[str, AlgorithmField] = {
     ENCRYPT: "EncryptionAlgorithms",
@@ -184,8 +184,8 @@ def parse_key_type(params: Mapping[str, Any]) -> KeyKind:
     return {"KeySpec": spec, "KeyUsage": params.get("KeyUsage") or ENCRYPT, "Origin": params.get("Origin") or "AWS_KMS"}
 
 
-def validate_spec(name: str, usage: str, origin: str) -> Spec:
-    """Return the spec of a new key.
+def validate_spec(name: str, usage: str, origin: str, *, pairs_in_clusters: bool = False) -> Spec:
+    """Return the spec of a new key. ``pairs_in_clusters`` allows key pairs in CloudHSM key stores, unlike AWS.
 
     Raises:
         AwsError: ``UnsupportedOperationException`` for a spec that hsmbridge does not have, ``ValidationException``
@@ -194,7 +194,14 @@ def validate_spec(name: str, usage: str, origin: str) -> Spec:
     spec = _find_spec(name)
     if usage not in spec.algorithms:
         raise invalid_input(f"KeyUsage {usage} is not compatible with KeySpec {name}")
-    if origin == IMPORTED and name.startswith("ML_"):  # developer guide, "importing-keys"
+
+    if origin == IMPORTED:
+        fits = not name.startswith("ML_")  # developer guide, "importing-keys"
+    elif origin == "AWS_CLOUDHSM" and pairs_in_clusters and spec.is_pair:
+        fits = usage != ENCAPSULATE  # CloudHSM has no ML-KEM
+    else:
+        fits = origin == "AWS_KMS" or name == SYMMETRIC
+    if not fits:
         raise invalid_input(f"KeySpec {name} is not supported for Origin {origin}")
     return spec
 

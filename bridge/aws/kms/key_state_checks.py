@@ -84,3 +84,8 @@ def replica_creation(arn: str) -> str:
 def primary_update(arn: str) -> str:
     """Return the name under which the end of the state Updating is expected. It is also the text of the refusal."""
     return f"{arn} is updating"
+
+
+def rotation_on_demand(arn: str) -> str:
+    """Return the name under which the end of a rotation on demand is expected."""
+    return f"{arn} is rotating"

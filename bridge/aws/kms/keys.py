@@ -5,8 +5,8 @@ from __future__ import annotations
 import secrets
 import uuid
 from collections.abc import Iterable
-from datetime import datetime
 
+from bridge.aws.cloudtrail import time_of
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import service_model
 from bridge.aws.core.pagination import kms_marker, kms_page, kms_page_bounds
@@ -14,11 +14,17 @@ from bridge.aws.core.records import Place, Record
 from bridge.aws.core.service import EVENT, Call
 from bridge.aws.iam.policies import POLICY_FORMAT
 from bridge.aws.kms.custom_key_stores import KeyStores
-from bridge.aws.kms.errors import invalid_input, unsupported
+from bridge.aws.kms.errors import invalid_input
 from bridge.aws.kms.key_policies import requested_policy
 from bridge.aws.kms.key_records import backing_key, event_resources, with_event
 from bridge.aws.kms.key_specs import parse_key_type, validate_spec
-from bridge.aws.kms.key_state_checks import check_replica_ready, primary_update, replica_creation, require_material
+from bridge.aws.kms.key_state_checks import (
+    check_replica_ready,
+    primary_update,
+    replica_creation,
+    require_material,
+    rotation_on_demand,
+)
 from bridge.aws.kms.model import EXTERNAL, IMPORTED, KEY, KeyState, KmsKey, Lifecycle, Material, Replication
 from bridge.aws.kms.multi_region import primary_fields
 from bridge.aws.kms.tags import merge_tags
@@ -34,8 +40,8 @@ class KmsKeys(KeyStores):
     def create_key(self, call: Call) -> Record:
         params = call.params
         kind = parse_key_type(params)
+        spec = validate_spec(kind["KeySpec"], kind["KeyUsage"], kind["Origin"], pairs_in_clusters=self.asymmetric)
         _require_fitting_origin(call, kind["Origin"])
-        spec = validate_spec(kind["KeySpec"], kind["KeyUsage"], kind["Origin"])
         policy = requested_policy(call)
         tags = merge_tags({}, params)
         store_link = self.store_fields_for_key(call, kind["KeySpec"])
@@ -78,7 +84,7 @@ class KmsKeys(KeyStores):
         key = self.find(call, call.params["KeyId"], alias=True)
         metadata = self.key_metadata(key)
 
-        call.findings.forget(replica_creation(key["Arn"]), primary_update(key["Arn"]))
+        call.findings.forget(replica_creation(key["Arn"]), primary_update(key["Arn"]), rotation_on_demand(key["Arn"]))
         if "CustomKeyStoreId" in key and metadata["KeyState"] == "Enabled":
             # Until its store is connected, a key is Unavailable.
             call.findings.forget(key["CustomKeyStoreId"])
@@ -94,7 +100,7 @@ class KmsKeys(KeyStores):
         last_usage: Record = {}
         date = created  # in the end, that of the oldest event
         for event in self.trail.events(key["Arn"]):
-            date = max(created, datetime.fromisoformat(event["eventTime"]).timestamp())
+            date = max(created, time_of(event))
             names_key = any(resource["ARN"] == key["Arn"] for resource in event.get("resources", ()))
             if names_key and event["eventName"] in uses and not last_usage:
                 last_usage = {
@@ -155,15 +161,22 @@ class KmsKeys(KeyStores):
 
 def _require_fitting_origin(call: Call, origin: str) -> None:
     """Check that the origin of a new key agrees with the request's parameters for key stores."""
-    has_store = "CustomKeyStoreId" in call.params
+    params = call.params
+    has_store = "CustomKeyStoreId" in params
     needs_store = origin not in ("AWS_KMS", IMPORTED)
 
-    if has_store and call.params.get("MultiRegion"):
-        raise unsupported("Custom key stores do not support multi-Region keys.")
-    if has_store != needs_store:
-        raise invalid_input("A key in a custom key store needs a CustomKeyStoreId and the matching Origin.")
-    if "XksKeyId" in call.params and origin != EXTERNAL:
-        raise invalid_input(f"XksKeyId requires the Origin {EXTERNAL}.")
+    if "XksKeyId" in params and origin != EXTERNAL:
+        raise invalid_input(f"If you specify an XksKeyId, the value of Origin must be {EXTERNAL}")
+    if "XksKeyId" not in params and origin == EXTERNAL:
+        raise invalid_input("An XksKeyId is required to create a KMS key in an external key store.")
+    if needs_store and not has_store:
+        raise invalid_input("Please specify Custom Key Store ID")
+    if has_store and not needs_store:
+        raise invalid_input(
+            f"If you specify a CustomKeyStoreId, the value of Origin must be AWS_CLOUDHSM or {EXTERNAL}"
+        )
+    if has_store and params.get("MultiRegion"):
+        raise invalid_input(f"Multi-Region keys are not supported in custom key stores. ORIGIN is {origin}")
 
 
 def _replication(call: Call, arn: str, origin: str) -> Replication:

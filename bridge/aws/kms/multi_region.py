@@ -42,6 +42,8 @@ class MultiRegion(KmsBase):
             arn = target.arn("kms", f"key/{name}")
             if not is_region(target.region) or _partition(arn) != _partition(key["Arn"]):
                 raise unsupported(f"{key['Arn']} cannot be replicated to {target.region}.")
+            if target == call.place:
+                raise invalid_input(f"{target.region} cannot have a replica because it contains the primary.")
             if self.records.get(KEY, target, name):
                 message = "You can create only one replica of each primary key in each AWS Region."
                 raise AwsError("AlreadyExistsException", message)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 
+from bridge.aws.core.findings import PROPAGATION_SECONDS
 from bridge.aws.core.pagination import kms_page
 from bridge.aws.core.records import Record, public_fields
 from bridge.aws.core.service import Call
@@ -11,7 +12,7 @@ from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_state, limit_exceeded, unsupported, wrong_origin
 from bridge.aws.kms.key_records import DAY, backing_key, import_info, is_present, is_replica, replicas
 from bridge.aws.kms.key_specs import ENCRYPT, SPECS, SYMMETRIC
-from bridge.aws.kms.key_state_checks import PENDING_DELETION, require_enabled
+from bridge.aws.kms.key_state_checks import PENDING_DELETION, require_enabled, rotation_on_demand
 from bridge.aws.kms.model import IMPORTED, KmsKey, Material, RotationSchedule, RotationType
 from bridge.aws.kms.quotas import MAX_ROTATIONS_ON_DEMAND
 
@@ -52,19 +53,24 @@ class Rotation(KmsBase):
     def get_key_rotation_status(self, call: Call) -> Record:
         """Terraform also calls this for key pairs."""
         key = self.find(call, call.params["KeyId"])
-        if key["Origin"] != "AWS_KMS":
+        if "CustomKeyStoreId" in key:
             raise wrong_origin(key)
 
+        status: Record = {"KeyId": key["Arn"], "KeyRotationEnabled": False}
         rotation = key.get("_rotation")
-        if rotation is None or key["KeyState"] in PENDING_DELETION:
-            return {"KeyId": key["Arn"], "KeyRotationEnabled": False}
+        if rotation and key["KeyState"] not in PENDING_DELETION:
+            status |= {
+                "KeyRotationEnabled": True,
+                "RotationPeriodInDays": rotation["days"],
+                "NextRotationDate": rotation["next"],
+            }
 
-        return {
-            "KeyId": key["Arn"],
-            "KeyRotationEnabled": True,
-            "RotationPeriodInDays": rotation["days"],
-            "NextRotationDate": rotation["next"],
-        }
+        # A rotation ends at once. It is shown as under way once, so that a program can wait for its start or its end.
+        change = rotation_on_demand(key["Arn"])
+        if call.findings.is_early(change):
+            status["OnDemandRotationStartDate"] = key["_materials"][-1]["date"]
+            call.findings.forget(change)
+        return status
 
     def rotate_key_on_demand(self, call: Call) -> Record:
         key = self._find_rotatable(call, "AWS_KMS", IMPORTED)
@@ -76,6 +82,7 @@ class Rotation(KmsBase):
             )
 
         self.rotate(key, call.now, "ON_DEMAND")
+        call.findings.expect(rotation_on_demand(key["Arn"]), PROPAGATION_SECONDS)
         return {"KeyId": key["Arn"]}
 
     def rotate(self, key: KmsKey, now: float, kind: RotationType = "AUTOMATIC") -> None:
@@ -109,7 +116,9 @@ class Rotation(KmsBase):
 
     def list_key_rotations(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"])
-        _require_symmetric(key)
+        if "CustomKeyStoreId" in key:
+            raise unsupported("")
+        call.findings.forget(rotation_on_demand(key["Arn"]))
 
         *older, current = key["_materials"]
         pending: Material = {"id": key.get("_next", "")}
@@ -118,6 +127,9 @@ class Rotation(KmsBase):
         states.append((pending, self._pending_state(key)))
 
         wants_all = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL"
+        if wants_all:
+            _require_symmetric(key)
+
         listed = []
         for number, (material, state) in enumerate(states):
             if material["id"] and (wants_all or "type" in material):
@@ -131,7 +143,7 @@ class Rotation(KmsBase):
 
 def _describe_material(key: KmsKey, material: Material, state: str) -> Record:
     """Return an entry of ListKeyRotations."""
-    entry: Record = {"KeyId": key["KeyId"], "KeyMaterialId": material["id"], "KeyMaterialState": state}
+    entry: Record = {"KeyId": key["Arn"], "KeyMaterialId": material["id"], "KeyMaterialState": state}
     if "type" in material:
         entry["RotationDate"] = material["date"]
         entry["RotationType"] = material["type"]
@@ -144,5 +156,5 @@ def _describe_material(key: KmsKey, material: Material, state: str) -> Record:
 
 
 def _require_symmetric(key: KmsKey) -> None:
-    if key["KeySpec"] != SYMMETRIC or "CustomKeyStoreId" in key:
+    if key["KeySpec"] != SYMMETRIC:
         raise unsupported("")

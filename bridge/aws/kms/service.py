@@ -12,7 +12,7 @@ from bridge.aws.iam.policies import upgrade_policy
 from bridge.aws.kms.aliases import Aliases
 from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions, kind_conditions
 from bridge.aws.kms.encryption import Encryption
-from bridge.aws.kms.grants import Grants, parse_grant_token
+from bridge.aws.kms.grants import Grants
 from bridge.aws.kms.key_deletion import KeyDeletion
 from bridge.aws.kms.key_import import KeyImport
 from bridge.aws.kms.key_policies import FIRST_POLICY_FORMAT, KeyPolicies, parse_key_policy
@@ -29,7 +29,7 @@ from bridge.aws.kms.signing import Signing
 from bridge.aws.kms.tags import Tags, requested_tags
 from bridge.engine import HsmError
 
-_WITH_CONTEXT = DATA_KEY_OPERATIONS | {"Encrypt"}
+_WITH_CONTEXT = {*DATA_KEY_OPERATIONS, "Encrypt"}
 _ACCEPT_ALIAS = _WITH_CONTEXT | {
     "Decapsulate",
     "Decrypt",
@@ -103,9 +103,6 @@ class Kms(
         params = call.params
         operation = call.operation
         action = f"kms:{operation}"
-        for token in params.get("GrantTokens") or ():
-            parse_grant_token(token)  # validate it even if no grant is needed
-
         if operation == "ReEncrypt":
             yield from self._re_encrypt_permissions(call)
         elif operation == "Decrypt":

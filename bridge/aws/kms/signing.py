@@ -11,7 +11,7 @@ from bridge.aws.core.service import Call
 from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, unsupported
 from bridge.aws.kms.key_records import backing_key, with_event
-from bridge.aws.kms.key_specs import AGREE, ALGORITHM_FIELDS, ENCAPSULATE, MAC, SIGN, SPECS, require_algorithm
+from bridge.aws.kms.key_specs import AGREE, ALGORITHM_FIELDS, ENCAPSULATE, MAC, SIGN, SPECS
 from bridge.aws.kms.model import KmsKey
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode
 from bridge.engine.mechanisms.mlkem import SECRET_BYTES
@@ -19,6 +19,7 @@ from bridge.engine.mechanisms.parameters import Ecdh, Eddsa, Parameter, Pss
 from bridge.engine.mechanisms.signature_encodings import digest_info
 
 _NO_KDF = 1  # CKD_NULL
+_MU_BYTES = 64  # FIPS 204, algorithm 7
 _PURE_EDDSA = Eddsa(0)
 _PREHASHED_EDDSA = Eddsa(1)
 _CIPHERTEXT_BYTES = {"ML_KEM_768": 1088, "ML_KEM_1024": 1568}
@@ -48,16 +49,21 @@ _SIGNATURES = _Scheme(SIGN, "SigningAlgorithm", "Signature", "SignatureValid", "
 _MACS = _Scheme(MAC, "MacAlgorithm", "Mac", "MacValid", "KMSInvalidMacException")
 
 
-def _hsm_input(algorithm: str, kind: str, message: bytes) -> _HsmInput:
+def _hsm_input(call: Call, key: KmsKey, algorithm: str) -> _HsmInput:
     """Return the HSM's arguments for a message of the type ``RAW``, ``DIGEST``, ``PRE_HASH`` or ``EXTERNAL_MU``."""
+    kind = call.params.get("MessageType") or "RAW"
+    message = call.params["Message"]
     if algorithm.startswith("HMAC"):
         return MechanismType[f"SHA{algorithm[-3:]}_HMAC"], message, None
     if kind not in _MESSAGE_TYPES.get(algorithm, _USUAL_MESSAGE_TYPES):
-        raise invalid_input(f"MessageType {kind} is not compatible with SigningAlgorithm {algorithm}.")
+        other = f"key spec {key['KeySpec']}" if algorithm == "ML_DSA_SHAKE_256" else f"algorithm {algorithm}"
+        raise invalid_input(f"Message type {kind} is incompatible with {other}.")
 
     if algorithm == "ML_DSA_SHAKE_256":
         if kind == "RAW":
             return MechanismType.ML_DSA, message, None
+        if len(message) != _MU_BYTES:
+            raise invalid_input(f"External Mu is invalid length for algorithm {algorithm}.")
         return MechanismType.ML_DSA_EXTERNAL_MU, message, None
     if algorithm == "ED25519_SHA_512":
         return MechanismType.EDDSA, message, _PURE_EDDSA
@@ -100,16 +106,16 @@ class Signing(KmsBase):
 
     def _sign(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key = self.find_and_use(call, scheme.usage)
-        mechanism, data, parameter = _requested_input(call, key, algorithm)
+        key = self.find_and_use(call, scheme.usage, algorithm)
+        mechanism, data, parameter = _hsm_input(call, key, algorithm)
 
         output = self.use(key, "sign", mechanism, data, parameter)
         return with_event(key, {"KeyId": key["Arn"], scheme.value_member: output, scheme.algorithm_member: algorithm})
 
     def _verify(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key = self.find_and_use(call, scheme.usage)
-        mechanism, data, parameter = _requested_input(call, key, algorithm)
+        key = self.find_and_use(call, scheme.usage, algorithm)
+        mechanism, data, parameter = _hsm_input(call, key, algorithm)
 
         try:
             self.use(key, "verify", mechanism, data, call.params[scheme.value_member], parameter)
@@ -178,11 +184,6 @@ class Signing(KmsBase):
         self.begin_use(call, key, ENCAPSULATE)  # not earlier, so that a dry run reports a wrong length too
         secret = self.use(key, "decrypt", MechanismType.ML_KEM, blob)
         return _secret_response(call, key, secret)
-
-
-def _requested_input(call: Call, key: KmsKey, algorithm: str) -> _HsmInput:
-    require_algorithm(key, algorithm)
-    return _hsm_input(algorithm, call.params.get("MessageType") or "RAW", call.params["Message"])
 
 
 def _secret_response(call: Call, key: KmsKey, secret: bytes) -> Record:

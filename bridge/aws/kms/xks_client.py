@@ -60,7 +60,11 @@ _FAILURES: Mapping[str, _Failure] = {
 }
 
 # The beginnings of AWS's messages (developer guide, "xks-troubleshooting").
-_CANNOT_COMMUNICATE = "AWS KMS cannot communicate with the external key store proxy."
+_CANNOT_COMMUNICATE = (
+    "AWS KMS cannot communicate with the external key store proxy. This might be a transient network issue. "
+    "If you see this error repeatedly, verify that your external key store proxy is active and is connected to the "
+    "network, and that its endpoint URI is correct in your external key store."
+)
 _CANNOT_INTERPRET = "AWS KMS cannot interpret the response from the external key store proxy."
 
 

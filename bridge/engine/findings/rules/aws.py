@@ -1,7 +1,7 @@
 """The findings of AWS's API, IAM and KMS."""
 
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
-from bridge.engine.findings.rules.sources import guide, iam_guide, kms_guide
+from bridge.engine.findings.rules.sources import guide, iam_guide, kms_guide, suite
 
 _THROTTLED = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
 
@@ -21,11 +21,12 @@ RULES = (
     FindingRule(
         name="any-subnet",
         effect=Effect.NEED,
-        evidence=Evidence.INFERRED,
+        evidence=Evidence.SEEN,
         brief="The account must have this subnet",
         use="names a subnet that it did not create",
-        at_aws="CloudHsmInvalidRequestException, unless the account has it",
+        at_aws="CloudHsmResourceNotFoundException, unless the account has it",
         remedy="Make sure that production has the subnet",
+        source=suite("cloudhsmv2/check_cluster_create_nonexistent_subnet_rejected_with_positive_control"),
     ),
     FindingRule(
         name="service-linked-role",
@@ -181,11 +182,11 @@ RULES = (
     FindingRule(
         name="key-pairs-in-key-store",
         effect=Effect.REFUSE,
-        evidence=Evidence.DOCUMENTED,
+        evidence=Evidence.SEEN,
         use="creates key pairs in a key store",
-        at_aws="UnsupportedOperationException",
+        at_aws="ValidationException",
         remedy="Create them in KMS itself, or in the cluster",
-        source=kms_guide("keystore-cloudhsm"),
+        source=suite("kms/check_create_key_in_custom_key_store_with_non_symmetric_key_spec_rejected"),
     ),
     FindingRule(
         name="slow-xks-proxy",

@@ -6,6 +6,12 @@ COSMIAN = (
 )
 
 
+def suite(check: str) -> str:
+    """Return the address of a check that AWS has verified against the real service."""
+    commit = "8105249defdbe2bc58a38aabfe5ac240df3eb4e3"
+    return f"https://github.com/aws/aws-emulator-evaluation-suite/blob/{commit}/behavioral/{check}.py"
+
+
 def guide(page: str) -> str:
     """Return the address of a page of the AWS CloudHSM User Guide."""
     return f"https://docs.aws.amazon.com/cloudhsm/latest/userguide/{page}.html"
