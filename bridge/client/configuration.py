@@ -7,10 +7,10 @@ from typing import override
 
 from bridge.client.log import Log
 from bridge.client.target import Target
-from bridge.client.tree import NO_ADDRESS, Component
+from bridge.client.tree import Component
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import DEFAULT_PORT, Entry
-from bridge.locate.config_file import ConfigFile, enabled_servers, tls_files
+from bridge.locate.config_file import NO_ADDRESS, ConfigFile, tls_files
 from bridge.locate.rules import rule_list
 from bridge.quoting import for_shell
 from bridge.server.listeners import Address
@@ -68,6 +68,10 @@ class Configuration(ConfigFile):
             f"Correct it, or remove it and write a new one with `{tool} -a ADDRESS`.",
         )
 
+    @override
+    def unconfigured(self) -> HsmError:
+        return HsmError(ReturnCode.FUNCTION_FAILED, self.component.config_advice("no_address", self.path))
+
     def log(self) -> Log:
         """Return the component's log.
 
@@ -122,12 +126,9 @@ class Configuration(ConfigFile):
         return self.clusters() or [{}]
 
     def _target(self, cluster: Entry) -> Target:
-        if not has_address(cluster):
-            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.config_advice("no_address", self.path))
-        try:
-            servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
-        except ValueError as error:
-            raise self.error(str(error)) from None
+        servers = tuple(Address(host, port) for host, port in self.servers(cluster))
+        if not servers:
+            raise self.unconfigured()
 
         ca, certificate, key = tls_files(cluster, self.path.parent)
         identifier = cluster.get("cluster_id")

@@ -10,7 +10,6 @@ from bridge.locate.rules import RULES, rule_list
 from bridge.quoting import for_shell
 
 COMPONENTS = rule_list("tree.components")
-NO_ADDRESS = RULES["tree.no_address"]
 
 _HEAD_BYTES = 128  # of a script, with its signature
 

@@ -12,7 +12,10 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.locate.config_check import CLIENT_FILES, DEFAULT_PORT, Entry, check_structure, check_values
 from bridge.locate.rules import RULES
+from bridge.quoting import for_shell
 from bridge.text import file_bytes, json_value
+
+NO_ADDRESS = RULES["tree.no_address"]
 
 
 class TlsFiles(NamedTuple):
@@ -90,6 +93,25 @@ class ConfigFile:
         """Return whether clients of a cluster retry throttled operations."""
         return self._option(identifier, "default_retry_mode") != "off"
 
+    def servers(self, cluster: Entry) -> list[tuple[str, int]]:
+        """Return the hosts and ports of a cluster's entry.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if all its servers are disabled, or one has the placeholder of a new file.
+        """
+        servers = cluster.get("servers", [])
+        enabled = [(each["hostname"], each.get("port", DEFAULT_PORT)) for each in servers if each.get("enable", True)]
+        if servers and not enabled:
+            raise self.error('has a cluster whose servers all have "enable": false')
+        if any(host == NO_ADDRESS for host, _ in enabled):
+            raise self.unconfigured()
+        return enabled
+
+    def unconfigured(self) -> HsmError:
+        """Return the ``FUNCTION_FAILED`` error for a file into which nobody has written an address."""
+        tool = f"hsmbridge configure --config {for_shell(self.path)}"
+        return HsmError(ReturnCode.FUNCTION_FAILED, RULES["error.no_address"] % (self.path, tool) + ".")
+
     def error(self, problem: str) -> HsmError:
         """Return the ``FUNCTION_FAILED`` error for a problem with this file."""
         message = f"The configuration file {self.path} {problem}. Correct it, remove it, or name another."
@@ -98,19 +120,6 @@ class ConfigFile:
     def _option(self, identifier: str | None, name: str) -> object:
         cluster = self.find(identifier) or {}
         return cluster.get("options", {}).get(name)
-
-
-def enabled_servers(cluster: Entry) -> list[tuple[str, int]]:
-    """Return the hosts and ports of a cluster's entry.
-
-    Raises:
-        ValueError: if all its servers are disabled. The message continues a sentence about the file.
-    """
-    servers = cluster.get("servers", [])
-    enabled = [(each["hostname"], each.get("port", DEFAULT_PORT)) for each in servers if each.get("enable", True)]
-    if servers and not enabled:
-        raise ValueError('has a cluster whose servers all have "enable": false')
-    return enabled
 
 
 def tls_files(cluster: Entry, folder: Path) -> TlsFiles:

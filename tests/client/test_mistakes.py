@@ -46,7 +46,9 @@ def failure(ran: Ran) -> str:
 
 def test_a_tree_without_servers_fails_as_that_of_aws(new_tree, component, start):
     message = failure(start(new_tree))
-    assert f"Config key hostname has invalid value: {new_tree.config(component)} names no HSM" in message
+    text = f"Config key hostname has invalid value %%HSM_IP_ADDRESS%%: {new_tree.config(component)} names no HSM"
+    assert text in message
+    assert component != "jce" or f"InternalException: Unexpected error with the Provider: {text}" in message
     assert f"configure-{component}' -a ADDRESS`" in message
 
     new_tree.config(component).write_text("{}")

@@ -100,6 +100,21 @@ def test_disabled_servers_do_not_fall_back_to_the_home(server, tmp_path, probe):
         assert f'In the configuration file {path} all servers of the cluster blue have "enable": false.' in message
 
 
+def test_a_file_that_was_never_configured_fails_as_with_aws(server, tmp_path, probe):
+    server.configure(tmp_path, "-a", server.address)
+    path = tmp_path / "cloudhsm-jce.cfg"
+    settings = json.loads(path.read_text())
+    settings["clusters"][0]["cluster"]["servers"][0]["hostname"] = "%%HSM_IP_ADDRESS%%"
+    path.write_text(json.dumps(settings))
+
+    assert probe.refuses("default", kind="com.amazonaws.cloudhsm.jce.jni.exception.InternalException") == (
+        "Unexpected error with the Provider: Config key hostname has invalid value %%HSM_IP_ADDRESS%%: "
+        f"{path} names no HSM. Write the address with `hsmbridge configure --config {path} -a ADDRESS`."
+    )
+    server.configure(tmp_path, "--config", str(path), "-a", server.address)
+    assert probe("default") == "CloudHSM true"
+
+
 def test_server_that_refuses_the_client_is_skipped(server, foreign, probe, tmp_path):
     """The refusal comes after the handshake."""
     files = shutil.copytree(server.client, tmp_path / "client")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
-from bridge.locate.config_file import enabled_servers
+from bridge.locate.config_file import ConfigFile
 from support.cli import command
 from support.engine.samples import refused
 from support.needs import needs, other_group
@@ -93,9 +93,19 @@ def test_the_remedy_for_one_hsm_changes_the_file_of_c_programs(module, start, tm
     assert program.code("C_DestroyObject", program.session, key) == 0
 
 
-def test_servers_that_are_all_switched_off_are_refused():
-    with pytest.raises(ValueError, match='all have "enable": false'):
-        enabled_servers({"servers": [{"hostname": "h", "enable": False}]})
+def test_a_file_that_was_never_configured_starts_no_relay(tmp_path):
+    file = tmp_path / "cloudhsm-pkcs11.cfg"
+    file.write_text('{"clusters": [{"cluster": {"servers": [{"hostname": "%%HSM_IP_ADDRESS%%"}]}}]}')
+
+    ran = command.run(tmp_path, {}, "pkcs11", "--slots")
+
+    assert f"Config key hostname has invalid value %%HSM_IP_ADDRESS%%: {file} names no HSM." in ran.output
+    assert [*tmp_path.iterdir()] == [file]
+
+
+def test_servers_that_are_all_switched_off_are_refused(tmp_path):
+    with refused(ReturnCode.FUNCTION_FAILED, 'all have "enable": false'):
+        ConfigFile(tmp_path / "cloudhsm-pkcs11.cfg").servers({"servers": [{"hostname": "h", "enable": False}]})
 
 
 @pytest.mark.parametrize("true", [b"\x01", b"\xff"])

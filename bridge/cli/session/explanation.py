@@ -12,7 +12,7 @@ import click
 from bridge.cli.session.selection import ENDPOINT, has_home_option
 from bridge.engine import HsmError
 from bridge.locate.config_check import MAX_PORT
-from bridge.locate.config_file import ConfigFile, enabled_servers
+from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import HsmChoice, c_config_path, config_path, default_home, default_hsm, local_clusters
 from bridge.locate.rules import RULES
 from bridge.quoting import for_shell, printable
@@ -69,11 +69,9 @@ def _remote_servers(path: Path) -> str:
         file.check()
         if file.first_identifier() in local_clusters():
             return ""
-        servers = enabled_servers(file.find(None) or {})
+        servers = file.servers(file.find(None) or {})
     except HsmError as error:
         return f"no HSM: {error.message}"
-    except ValueError as error:
-        return f"no HSM: {path} {error}"
 
     if not servers:
         return ""

@@ -100,7 +100,7 @@ def _slots() -> Iterator[str]:
     If the configuration has log settings, an empty line and a line with those follow.
     """
     from bridge.cli.commands.pkcs11.relay import relay_for
-    from bridge.locate.config_file import ConfigFile, enabled_servers
+    from bridge.locate.config_file import ConfigFile
     from bridge.locate.default_hsm import c_config_path, default_hsm, local_clusters
     from bridge.locate.slot_options import SlotOptions
     from bridge.server.listeners import SOCKET
@@ -115,16 +115,11 @@ def _slots() -> Iterator[str]:
     for cluster in file.clusters() or [{}]:
         identifier = cluster.get("cluster_id", "")
         options = SlotOptions.of(file, cluster)
-        try:
-            servers = enabled_servers(cluster)
-        except ValueError as error:
-            raise file.error(str(error)) from None
-
-        if servers:
+        if file.servers(cluster):
             if identifier in here:
                 _start_daemon(here[identifier])
             make_folder(home)
-            path = relay_for(home, cluster, file.path)
+            path = relay_for(home, cluster, file)
         else:
             chosen = default_hsm()
             if identifier in here:

@@ -17,7 +17,7 @@ from bridge.client.carrier import Carrier
 from bridge.client.route import Route
 from bridge.engine.errors import HsmError
 from bridge.locate.config_check import Entry
-from bridge.locate.config_file import enabled_servers, tls_files
+from bridge.locate.config_file import ConfigFile, tls_files
 from bridge.locate.rules import RULES
 from bridge.server.background import run_in_background
 from bridge.server.endpoint import CA_DATA, client_contexts, client_files
@@ -32,7 +32,7 @@ _CHECK_SECONDS = 1.0
 _SECRET_SECONDS = 10.0
 
 
-def relay_for(home: Path, cluster: Entry, file: Path) -> Path:
+def relay_for(home: Path, cluster: Entry, file: ConfigFile) -> Path:
     """Start the relay to a cluster of a configuration file, unless it runs, and return its socket's path.
 
     If that path is too long for a socket, a port file stands in for it.
@@ -42,8 +42,8 @@ def relay_for(home: Path, cluster: Entry, file: Path) -> Path:
     Raises:
         HsmError: as :func:`client_files` and :func:`run_in_background`.
     """
-    servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
-    route = _HomeRoute(file, servers, *client_files(*tls_files(cluster, file.parent)))
+    servers = tuple(Address(host, port) for host, port in file.servers(cluster))
+    route = _HomeRoute(file.path, servers, *client_files(*tls_files(cluster, file.path.parent)))
     path = home / f"relay-{route.digest()[:_NAME_DIGITS]}.sock"
 
     if not _is_listening(path):

@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.Rules;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +38,16 @@ public record ClusterConfig(
 
   static ClusterConfig of(Server server) {
     return new ClusterConfig(null, null, null, null, List.of(server), null, null, null, List.of());
+  }
+
+  /** Returns whether a server still has the host name with which AWS's package ships its file. */
+  boolean hasPlaceholder() {
+    return servers.stream().anyMatch(server -> server.host().equals(Rules.get("tree.no_address")));
+  }
+
+  /** Returns whether there are servers, and all of them have a real host name. */
+  boolean hasAddress() {
+    return !servers.isEmpty() && !hasPlaceholder();
   }
 
   /** Returns this cluster with only some of its servers. */

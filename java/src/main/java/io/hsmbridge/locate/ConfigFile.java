@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.json.Json;
 import io.hsmbridge.json.JsonNode;
@@ -92,6 +93,12 @@ record ConfigFile(
     JsonNode root = Json.parse(path, content);
     checkObject(root, "the file", "ROOT");
     return of(path, root);
+  }
+
+  /** Returns what AWS's provider throws if nobody has run the tool that writes the address. */
+  InternalException unconfigured(String tool) {
+    return new InternalException(
+        "Unexpected error with the Provider: " + Rules.error("no_address", path, tool), null);
   }
 
   /** Checks the members that the rule of a key lists. */
@@ -262,6 +269,9 @@ record ConfigFile(
           null);
     }
 
+    if (cluster != null && cluster.hasPlaceholder()) {
+      throw unconfigured("hsmbridge configure --config " + Quoting.forShell(path));
+    }
     if (disabled.contains(cluster)) {
       throw new IOException(
           "In the configuration file "

@@ -190,7 +190,7 @@ public final class Locator {
     String finding = null;
     if (!wanted.servers().isEmpty()) {
       finding = "wrong-address";
-    } else if (entry.servers().isEmpty()) {
+    } else if (!entry.hasAddress()) {
       finding = "no-configuration";
     }
 

@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
@@ -8,7 +9,6 @@ import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.SocketEngine;
 import io.hsmbridge.text.Quoting;
-import io.hsmbridge.text.Rules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ final class TreeLocator {
     startLog(logging != null || file == null ? logging : file.logging());
     try {
       return connect(configuration(wanted), !wanted.servers().isEmpty());
-    } catch (IOException | ProviderInitializationException e) {
+    } catch (IOException | ProviderInitializationException | InternalException e) {
       Log.LOGGER.log(Level.SEVERE, "CloudHsmProvider: {0}", e.getMessage());
       throw e;
     }
@@ -100,7 +100,7 @@ final class TreeLocator {
     if (file == null) {
       throw new IOException(tree.advice("no_file", path));
     }
-    if (entry == null && file.clusters().stream().anyMatch(TreeLocator::hasAddress)) {
+    if (entry == null && file.clusters().stream().anyMatch(ClusterConfig::hasAddress)) {
       throw new ProviderInitializationException(
           "The configuration file "
               + path
@@ -113,15 +113,10 @@ final class TreeLocator {
               + "`.",
           null);
     }
-    if (entry == null || !hasAddress(entry)) {
-      throw new ProviderInitializationException(tree.advice("no_address", path), null);
+    if (entry == null || !entry.hasAddress()) {
+      throw file.unconfigured(Quoting.forShell(tree.file("tool")));
     }
     return wanted.orElse(entry);
-  }
-
-  private static boolean hasAddress(ClusterConfig cluster) {
-    return cluster.servers().stream()
-        .anyMatch(server -> !server.host().equals(Rules.get("tree.no_address")));
   }
 
   private Locator.Result connect(ClusterConfig config, boolean byProgram)
