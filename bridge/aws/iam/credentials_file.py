@@ -85,6 +85,19 @@ class Profiles:
         user = self._require_user(name)
         self._identities.set_policy(name, user["account"], policy)
 
+    def set_key(self, name: str, key: str, secret: str) -> None:
+        """Replace a user's access key.
+
+        Raises:
+            AwsError: ``NoSuchEntity`` if the user is missing; see also :meth:`Identities.put_key`.
+        """
+        with self._records.transaction():
+            user = self._require_user(name)
+            self._identities.put_key(name, user["account"], key, secret)
+            for old in set(user["access-keys"]) - {key}:
+                self._identities.revoke_key(old)
+        self._write()
+
     def remove_key(self, name: str) -> None:
         """Revoke a user's access key.
 

@@ -53,12 +53,15 @@ _FIRST_PLACE_NAME = "first"  # of the only record
 _POLICY_NAME = "policy"  # of the only policy of a user or role
 _SECRET_BYTES = 30  # 40 characters, as with AWS
 _KEY_LENGTH = 20
+_USER_PREFIX = "AKIA"
 _TEMPORARY_PREFIX = "ASIA"  # prefix of temporary access keys
 _NO_REGION = ""  # users belong to no region
 _TEST = "test"  # the access key for tests, its secret, and its user's name
 _DAY = 24 * 60 * 60
 
 ACCOUNT = re.compile(r"[0-9]{12}", re.ASCII)
+_KEY = re.compile(rf"[A-Za-z0-9]{{{_KEY_LENGTH}}}")
+_SECRET = re.compile(r"[!-~]{32,}")
 _ISSUER = re.compile(r"https://[\w-]+(?:\.[\w-]+)+(?:/[^:\s]*)?", re.ASCII)
 _ROLE_NAME = re.compile(r"(?:[\w+=,.@-]+/)*[\w+=,.@-]{1,64}", re.ASCII)
 _PRINCIPAL = re.compile(r"arn:[^:]+:(iam|sts)::([0-9]{12}):(user|role|assumed-role)/(.+)")
@@ -344,7 +347,7 @@ class Identities:
         Raises:
             AwsError: ``MalformedPolicyDocument`` if the policy is invalid.
         """
-        key = _new_key("AKIA")
+        key = _new_key(_USER_PREFIX)
         with self._records.transaction():
             if policy is not None:
                 self.set_policy(name, account, policy)
@@ -354,6 +357,30 @@ class Identities:
             secret = secrets.token_urlsafe(_SECRET_BYTES)
             self._records.put(ACCESS_KEY, GLOBAL, key, AccessKey(account=account, user=name, secret=secret))
         return key
+
+    def put_key(self, name: str, account: str, key: str, secret: str) -> None:
+        """Give a user an access key that another emulator has made.
+
+        Raises:
+            AwsError: ``ValidationError`` for a key of AWS, or one that is easy to guess; ``EntityAlreadyExists`` if it
+                is another user's.
+        """
+        if key.startswith((_USER_PREFIX, _TEMPORARY_PREFIX)):
+            raise AwsError(
+                "ValidationError",
+                "The access key may be one of the real AWS, whose secret must not be copied: use an emulator's.",
+            )
+        if not _KEY.fullmatch(key) or not _SECRET.fullmatch(secret):
+            raise AwsError(
+                "ValidationError",
+                f"An access key needs an ID of {_KEY_LENGTH} letters and digits, and a secret of at least 32 "
+                "characters. For the key `test`, start the server with --test-credentials.",
+            )
+
+        known = self._find_key(key)
+        if known and (known["account"], known["user"]) != (account, name):
+            raise AwsError("EntityAlreadyExists", f"The user {known['user']} has this key: run remove-key first.", 409)
+        self._records.put(ACCESS_KEY, GLOBAL, key, AccessKey(account=account, user=name, secret=secret))
 
     def set_policy(self, name: str, account: str, policy: Policy) -> None:
         """Replace a user's policy, adding the user if necessary.

@@ -78,7 +78,8 @@ _services_option = click.option(
     type=_parse_services,
     default=",".join(SERVICES),
     metavar="NAME,...",
-    help=f"Print the variables of these services only, and leave the others unchanged: {', '.join(SERVICES)}.",
+    help=f"Print the endpoints of these services only: {', '.join(SERVICES)}. "
+    "The access key holds for all services; see `aws set-key`.",
 )
 
 

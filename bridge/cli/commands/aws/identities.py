@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import configparser
 import json
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -29,7 +30,7 @@ from bridge.store import default_home
 from bridge.store.disk.layout import home_strictness
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system.path_checks import exists
-from bridge.text import json_value, setting
+from bridge.text import decode_text, json_value, setting
 
 if TYPE_CHECKING:
     from bridge.aws.iam.credentials_file import Profiles
@@ -125,6 +126,20 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
     return policy
 
 
+def _read_access_key(file: Path) -> tuple[str, str]:
+    profiles = configparser.ConfigParser(interpolation=None)
+    try:
+        profiles.read_string(decode_text(read(file)))
+        return profiles["default"]["aws_access_key_id"], profiles["default"]["aws_secret_access_key"]
+    except configparser.Error, KeyError, ValueError:
+        # The parser's own message would quote a line, which may be the secret.
+        raise AwsError(
+            "ValidationError",
+            f"{printable(file)} is not a credentials file: "
+            "it needs aws_access_key_id and aws_secret_access_key below [default].",
+        ) from None
+
+
 _name_argument = click.argument("name")
 _account_option = click.option(
     "--account",
@@ -164,6 +179,23 @@ def set_policy(name: str, file: Path) -> None:
     with _profiles() as profiles:
         policy = _read_policy_file(file)
         profiles.set_policy(name, policy)
+
+
+@home_command(identities, "set-key")
+@_name_argument
+@click.argument("file", type=click.Path(path_type=Path))
+def set_key(name: str, file: Path) -> None:
+    """Replace a user's access key with another emulator's.
+
+    FILE is a credentials file with the profile default, such as the one that AWS Emulator writes at each start. A
+    program can then sign its calls to both emulators with the same key. A key of the real AWS is refused.
+
+    Example:
+      hsmbridge aws set-key admin ~/.aws/emulator/9297/emulator_credentials
+    """
+    key, secret = _read_access_key(file)
+    with _profiles() as profiles:
+        profiles.set_key(name, key, secret)
 
 
 @home_command(identities, "remove-key")
