@@ -109,6 +109,8 @@ def test_cluster_has_a_security_group_for_its_clients(customer):
     assert rule["FromPort"] == 2223
     assert rule["ToPort"] == 2225
     assert rule["UserIdGroupPairs"][0]["GroupId"] == group["GroupId"]
+    assert group["IpPermissionsEgress"] == [rule]
+    assert group["Description"] == f"Security group for CloudHSM cluster {cluster['ClusterId']}"
 
 
 @pytest.mark.parametrize(

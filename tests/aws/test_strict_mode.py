@@ -161,9 +161,9 @@ def test_new_grant_that_would_never_help_is_not_recorded(region, kms):
 @pytest.mark.parametrize("strictness", [OFF, ON])
 def test_key_pair_in_a_key_store_is_a_finding(store, strictness, monkeypatch):
     pair = {"KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
-    message = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
+    message = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM"
     with recording(store.customer, strictness) as rows:
-        with refused("UnsupportedOperationException", message):
+        with refused("ValidationException", message):
             store.new_key(**pair)
         assert rows() == {}
         monkeypatch.setattr(store.customer.service, "asymmetric", True)

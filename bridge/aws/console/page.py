@@ -138,7 +138,7 @@ class Visit(NamedTuple):
         """Check that the user has ``cloudhsm:Connect`` on a cluster.
 
         Raises:
-            AwsError: ``CloudHsmAccessDeniedException`` if not.
+            AwsError: ``AccessDeniedException`` if not.
         """
         self.api.authorize_action("cloudhsmv2", self._new_call("Connect", {"ClusterId": cluster}))
 
@@ -146,7 +146,7 @@ class Visit(NamedTuple):
         """Check that the user has ``cloudhsm:Connect`` on ``*``, and that no policy excepts a cluster.
 
         Raises:
-            AwsError: ``CloudHsmAccessDeniedException`` if not.
+            AwsError: ``AccessDeniedException`` if not.
         """
         self.api.authorize_action("cloudhsmv2", self._new_call("Connect", {}))
         self.require_action("Connect", None)
@@ -155,7 +155,7 @@ class Visit(NamedTuple):
         """Check an action of CloudHSM without logging it: on a cluster, or for None on ``*`` and on every cluster.
 
         Raises:
-            AwsError: ``CloudHsmAccessDeniedException`` if policies deny it.
+            AwsError: ``AccessDeniedException`` if policies deny it.
         """
         if cluster is not None:
             authorize(self.cloudhsm, self._new_call(action, {"ClusterId": cluster}))

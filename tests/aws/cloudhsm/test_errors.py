@@ -10,14 +10,13 @@ from botocore.exceptions import ClientError
 from cryptography import x509
 
 from aws.cloudhsm.calls import SHARE, refusal
-from aws.kms.calls import policy
+from aws.kms.calls import policy, refused
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import service_model
 from support.aws.account import DAY
 from support.aws.customer import NEW, Authority, Customer
 
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
-SUBNET = "subnet-11111111"
 NOBODY = "aaaaaaaaaaa"
 
 
@@ -51,7 +50,7 @@ def all_refusals(account: Customer, client: Any = None) -> set[tuple[str, int]]:
 
 def test_every_operation_needs_a_permission(account):
     stranger = account.client("cloudhsmv2", policy=policy({"Effect": "Deny", "Action": "*"}), user="stranger")
-    assert all_refusals(account, stranger) == {("CloudHsmAccessDeniedException", 400)}
+    assert all_refusals(account, stranger) == {("AccessDeniedException", 400)}
 
 
 def test_every_operation_fails_with_a_damaged_database(customer, account):
@@ -109,7 +108,6 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
     ("code", "operation", "params"),
     [
         (INVALID, "create_cluster", {name: NEW[name] for name in ("HsmType", "SubnetIds")}),
-        (INVALID, "create_cluster", NEW | {"SubnetIds": [SUBNET, SUBNET]}),
         (INVALID, "create_cluster", NEW | {"BackupRetentionPolicy": {"Type": "DAYS", "Value": "6"}}),
         (INVALID, "create_cluster", NEW | {"BackupRetentionPolicy": {"Type": "DAYS", "Value": "380"}}),
         (INVALID, "create_cluster", NEW | {"Mode": "FIPS", "SourceBackupId": "BACKUP"}),
@@ -143,8 +141,8 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
         (INVALID, "put_resource_policy", {"Policy": json.dumps(SHARE)}),
         (INVALID, "get_resource_policy", {"ResourceArn": UNKNOWN_ARN.replace("backup", "cluster")}),
         (MISSING, "delete_resource_policy", {"ResourceArn": "ARN"}),
-        ("ValidationException", "delete_cluster", {"ClusterId": "mine"}),
-        ("ValidationException", "create_cluster", NEW | {"SubnetIds": [f"subnet-{n:08x}" for n in range(11)]}),
+        (INVALID, "delete_cluster", {"ClusterId": "mine"}),
+        (INVALID, "create_cluster", NEW | {"SubnetIds": [f"subnet-{n:08x}" for n in range(11)]}),
     ],
 )
 def test_invalid_call_has_aws_error_code(account, code, operation, params):
@@ -214,3 +212,10 @@ def test_initialization_requires_the_customers_certificate(customer):
     chain = intermediate.certificate + ours.certificate
     customer.cloudhsm.initialize_cluster(ClusterId=cluster, SignedCert=intermediate.sign(csr), TrustAnchor=chain)
     assert customer.described(cluster)["State"] == "INITIALIZED"
+
+
+def test_a_deleted_cluster_has_no_tags(customer):
+    cluster = customer.new_cluster()
+    customer.cloudhsm.delete_cluster(ClusterId=cluster)
+    with refused(MISSING, f"The resource '{cluster}' was not found."):
+        customer.cloudhsm.list_tags(ResourceId=cluster)

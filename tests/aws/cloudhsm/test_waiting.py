@@ -199,7 +199,7 @@ def test_cluster_with_the_most_hsms_does_not_migrate(script, monkeypatch):
 def test_cluster_keeps_its_vpc_but_not_an_empty_subnet(script):
     script.run("create_cluster look delete_subnet")
     zone = {"ClusterId": script.cluster, "AvailabilityZone": f"{REGION}a"}
-    assert code_of(script.api.create_hsm, **zone) == "CloudHsmInvalidRequestException"
+    assert code_of(script.api.create_hsm, **zone) == "CloudHsmResourceNotFoundException"
     assert code_of(script.ec2.delete_vpc, VpcId=script.vpc) == "DependencyViolation"
 
 

@@ -98,7 +98,7 @@ def test_every_form_is_denied_without_permission(desk, policy):
     done = [form for form, answer in answers.items() if "grace is not authorized to perform" not in answer]
     assert done == [], "if a field is wrong, give it a right value above"
     assert desk.everything() == before
-    assert ("DeleteCluster", "cloudhsm.amazonaws.com", "CloudHsmAccessDeniedException") in desk.customer.trail
+    assert ("DeleteCluster", "cloudhsm.amazonaws.com", "AccessDeniedException") in desk.customer.trail
 
 
 def test_every_page_is_denied_without_permission(desk):

@@ -1,11 +1,15 @@
 """Access to KMS keys: key policies, policies of users, grants."""
 
 import json
+import re
+from base64 import b64encode
 from typing import Any
 
 import pytest
 
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, encrypt, new_arn, new_key, policy, refused, user
+from bridge.aws.kms.key_records import place_of_arn
+from bridge.aws.kms.model import GRANT
 from support.aws.customer import Customer
 
 
@@ -33,7 +37,7 @@ def guest(region: Customer) -> Any:
         ({"Effect": "Maybe"}, "Allow or Deny"),
         ({"Principal": user("bob")}, "in the future"),
         ({"Principal": None}, "with no principal"),
-        ({"Resource": None}, "in the future"),
+        ({"Resource": None}, "Missing required field Resource"),
         *(({"Principal": p}, "invalid principals") for p in ({"AWS": "bob"}, {"AWS": []}, user("*"), {"Service": "*"})),
         ({"Condition": {"ForAllValues:StringLike": {"kms:EncryptionContext:a": "b"}}}, "OverlyPermissiveCondition"),
     ],
@@ -44,12 +48,20 @@ def test_malformed_policies_are_refused(kms, change, message):
         kms.create_key(Policy=json.dumps({"Statement": statement}))
 
 
-def test_a_statement_without_a_resource_or_an_action_has_no_effect(kms, guest):
-    statement = {"Effect": "Allow", "Principal": user("guest")}
-    for half in ({"Action": "kms:Encrypt"}, {"Resource": "*"}):
-        key = new_key(kms, Policy=json.dumps({"Statement": [*policy(OWNERS)["Statement"], statement | half]}))
-        with refused("AccessDeniedException"):
-            encrypt(guest, key)
+def test_a_statement_without_an_action_has_no_effect(kms, guest):
+    key = new_arn(kms, OWNERS, {"Principal": user("guest")})
+    with refused("AccessDeniedException"):
+        encrypt(guest, key)
+
+
+def test_a_stored_statement_without_a_resource_has_no_effect(region, kms, guest):
+    key = region.service.load(new_arn(kms))
+    half = {"Effect": "Allow", "Principal": user("guest"), "Action": "kms:Encrypt"}
+    region.service.save(key | {"_policy": json.dumps({"Statement": [*policy(OWNERS)["Statement"], half]})})
+
+    assert encrypt(kms, key["Arn"])
+    with refused("AccessDeniedException"):
+        encrypt(guest, key["Arn"])
 
 
 def test_a_key_policy_that_names_its_key_is_enough_to_use_it(kms, guest):
@@ -121,7 +133,7 @@ def test_an_empty_constraint_as_terraform_sends_it_is_left_out(kms):
 
 
 def test_a_grantee_cannot_retire_other_grants(kms, guest):
-    key = new_key(kms)
+    key = new_arn(kms)
     own, other = (kms.create_grant(**grant_to(name, key, "Encrypt", "RetireGrant")) for name in ("guest", "friend"))
     with refused("AccessDeniedException"):
         guest.retire_grant(KeyId=key, GrantId=other["GrantId"])
@@ -131,7 +143,7 @@ def test_a_grantee_cannot_retire_other_grants(kms, guest):
 
 
 def test_retiring_depends_on_iam_policies_and_not_on_the_key_policy(region, kms):
-    key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest"), "Action": "kms:*"})))
+    key = new_arn(kms, OWNERS, {"Principal": user("guest"), "Action": "kms:*"})
     given = grant_to("friend", key, "Encrypt")
     grant = {"KeyId": key, "GrantId": kms.create_grant(**given, RetiringPrincipal=user("friend")["AWS"])["GrantId"]}
     with refused("AccessDeniedException", "no identity-based policy allows the kms:RetireGrant action"):
@@ -283,3 +295,68 @@ def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms):
     with refused("ValidationException", "service principal"):
         kms.list_retirable_grants(RetiringPrincipal=root, **retiring)
     kms.retire_grant(GrantToken=made["GrantToken"])
+
+
+def test_a_grant_is_retired_by_its_keys_arn_and_not_by_the_id(kms):
+    arn = new_arn(kms)
+    grant = kms.create_grant(**grant_to("friend", arn, "Encrypt"))["GrantId"]
+    identifier = arn.rpartition("/")[2]
+
+    with refused("NotFoundException", f"Invalid arn {identifier}"):
+        kms.retire_grant(KeyId=identifier, GrantId=grant)
+    kms.retire_grant(KeyId=arn, GrantId=grant)
+
+    with refused("AccessDeniedException", "kms:RetireGrant on this resource because the resource does not exist"):
+        kms.retire_grant(KeyId=arn, GrantId=grant)
+    with refused("NotFoundException", f"Grant ID {grant} not found"):
+        kms.revoke_grant(KeyId=arn, GrantId=grant)
+
+
+def test_a_named_grant_has_one_id_in_any_order_and_after_it_was_revoked(kms):
+    arn = new_arn(kms)
+
+    def create(*operations: str, **name: str) -> str:
+        return kms.create_grant(**grant_to("friend", arn, *operations), **name)["GrantId"]
+
+    first = create("Encrypt", "Decrypt", Name="orders")
+    assert create("Decrypt", "Encrypt", Name="orders") == first
+    others = {create("Encrypt", Name="orders"), create("Encrypt", "Decrypt", Name="other")}
+    assert len({first, *others, create("Encrypt"), create("Encrypt")}) == 5
+
+    kms.revoke_grant(KeyId=arn, GrantId=first)
+    assert create("Encrypt", "Decrypt", Name="orders") == first
+
+
+def test_a_stored_named_grant_keeps_its_random_id_and_its_padded_token(region, kms):
+    arn = new_arn(kms)
+    given = grant_to("friend", arn, "Encrypt") | {"Name": "old"}
+    stored = {**given, "IssuingAccount": user("root")["AWS"], "GrantId": "5" * 64, "CreationDate": 0}
+    region.records.put(GRANT, place_of_arn(arn), stored["GrantId"], stored)
+    token = b64encode(f"{arn} {stored['GrantId']}".encode()).decode()
+    assert token.endswith("=")
+
+    assert kms.create_grant(**given)["GrantId"] == stored["GrantId"]
+    kms.retire_grant(GrantToken=token)
+    assert kms.list_grants(KeyId=arn)["Grants"] == []
+
+
+def test_a_token_that_kms_has_not_issued_changes_nothing(kms, guest):
+    arn = new_arn(kms)
+    token = kms.create_grant(**grant_to("friend", arn, "Encrypt"))["GrantToken"]
+    assert re.fullmatch(r"[\w-]+", token)
+
+    for wrong in ("no token!", token[:-9]):
+        assert encrypt(kms, arn, GrantTokens=[wrong])
+        with refused("AccessDeniedException", "no identity-based policy allows the kms:Encrypt action"):
+            encrypt(guest, arn, GrantTokens=[wrong])
+
+
+def test_an_accounts_arn_counts_as_its_number_in_the_size_of_a_policy(kms):
+    def padded(size: int) -> str:
+        text = json.dumps(policy(OWNERS | {"Sid": ""}), separators=(",", ":"))
+        counted = len(text) - len("arn:aws:iam:::root")
+        return text.replace('"Sid":""', f'"Sid":"{"x" * (size - counted)}"')
+
+    assert new_key(kms, Policy=padded(32768))
+    with refused("LimitExceededException", "The supplied policy was 32769 characters long."):
+        new_key(kms, Policy=padded(32769))

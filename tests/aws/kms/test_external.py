@@ -196,7 +196,7 @@ def test_only_unused_aes_256_keys_are_accepted(kms, store, key, proxy):
     for wrong in (new, new | {"Origin": "AWS_CLOUDHSM"}):
         with refused("ValidationException"):
             kms.create_key(**wrong)
-    with refused("UnsupportedOperationException"):
+    with refused("ValidationException", "KeySpec RSA_2048 is not supported for Origin EXTERNAL_KEY_STORE"):
         kms.create_key(**new, XksKeyId="weak", KeySpec="RSA_2048", KeyUsage="SIGN_VERIFY")
     with refused("UnsupportedOperationException"):
         kms.generate_random(CustomKeyStoreId=store, NumberOfBytes=1)

@@ -1,6 +1,8 @@
 """The life cycle of KMS keys, with their aliases, tags and rotations."""
 
 import re
+import time
+import uuid
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
@@ -9,6 +11,7 @@ from unittest.mock import Mock
 from botocore import xform_name
 
 from aws.kms.calls import encrypt, metadata, new_key, refused, state
+from bridge.aws.cloudtrail import time_of
 from bridge.aws.core.models import service_model
 from bridge.aws.kms import Kms
 from bridge.aws.kms.key_specs import SPECS
@@ -235,3 +238,35 @@ def test_the_docs_list_the_unsupported_specs():
         r"all key specs but ([^.]+)\.", (Path(__file__).parents[3] / "docs/reference/aws.md").read_text()
     )
     assert set(re.findall(r"`([^`]+)`", names)) == set(service_model("kms").shape_for("KeySpec").enum) - SPECS.keys()
+
+
+def test_a_rotation_on_demand_is_under_way_until_the_program_has_seen_it(kms):
+    key = new_key(kms)
+    for look in (kms.get_key_rotation_status, kms.describe_key, kms.list_key_rotations):
+        kms.rotate_key_on_demand(KeyId=key)
+        look(KeyId=key)
+        assert "OnDemandRotationStartDate" not in kms.get_key_rotation_status(KeyId=key)
+
+    kms.rotate_key_on_demand(KeyId=key)
+    status = kms.get_key_rotation_status(KeyId=key)
+    newest = kms.list_key_rotations(KeyId=key)["Rotations"][-1]
+    assert (newest["RotationDate"], newest["KeyId"]) == (status["OnDemandRotationStartDate"], status["KeyId"])
+
+
+def test_a_key_pair_has_no_rotations(kms):
+    assert kms.list_key_rotations(KeyId=new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"))["Rotations"] == []
+
+
+def test_the_last_usage_advances_within_a_second(served):
+    kms = served.client("kms")
+    key = new_key(kms)
+    times = set()
+    for _ in range(4):
+        time.sleep(0.002)  # the times have milliseconds
+        kms.encrypt(KeyId=key, Plaintext=b"x")
+        times.add(kms.get_key_last_usage(KeyId=key)["KeyLastUsage"]["Timestamp"])
+    assert len(times) == 4
+
+
+def test_an_event_with_a_random_id_has_the_time_of_its_field():
+    assert time_of({"eventID": str(uuid.uuid4()), "eventTime": "1970-01-01T00:01:00Z"}) == 60

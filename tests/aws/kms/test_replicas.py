@@ -53,9 +53,10 @@ def test_a_replica_is_described_with_its_related_keys(kms, west):
     assert regions_of(west, key) == ("REPLICA", HERE, [THERE])
     assert state(west, key) == "Enabled"
     assert west.list_resource_tags(KeyId=key)["Tags"] == []
-    for region in (THERE, HERE):
-        with refused("AlreadyExistsException", "only one replica of each primary key in each AWS Region."):
-            kms.replicate_key(KeyId=key, ReplicaRegion=region)
+    with refused("AlreadyExistsException", "only one replica of each primary key in each AWS Region."):
+        kms.replicate_key(KeyId=key, ReplicaRegion=THERE)
+    with refused("ValidationException", f"{HERE} cannot have a replica because it contains the primary."):
+        kms.replicate_key(KeyId=key, ReplicaRegion=HERE)
     with refused("UnsupportedOperationException", "cannot be replicated to xx-west-1"):
         kms.replicate_key(KeyId=key, ReplicaRegion="xx-west-1")
     with refused("UnsupportedOperationException", "is not a multi-region primary key."):

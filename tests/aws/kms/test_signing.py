@@ -62,8 +62,16 @@ def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms):
     for kind in ("RAW", "EXTERNAL_MU"):
         signature = kms.sign(MessageType=kind, **given)["Signature"]
         assert kms.verify(MessageType=kind, Signature=signature, **given)["SignatureValid"] is True
-    with refused("ValidationException", "MessageType DIGEST"):
+    with refused("ValidationException", "Message type DIGEST is incompatible with key spec ML_DSA_65."):
         kms.sign(MessageType="DIGEST", **given)
+    with refused("ValidationException", "External Mu is invalid length for algorithm ML_DSA_SHAKE_256."):
+        kms.sign(MessageType="EXTERNAL_MU", **given | {"Message": bytes(65)})
+
+
+def test_pure_ed25519_signs_no_digest(kms):
+    given = {"KeyId": signing_key(kms, "ECC_NIST_EDWARDS25519"), "SigningAlgorithm": "ED25519_SHA_512"}
+    with refused("ValidationException", "Message type DIGEST is incompatible with algorithm ED25519_SHA_512."):
+        kms.sign(MessageType="DIGEST", Message=bytes(64), **given)
 
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 512])

@@ -86,7 +86,8 @@ def test_each_state_refuses_its_operations(region, kms, how, refusing, refusal):
 def test_a_key_before_its_first_import_refuses_use_and_rotation(kms):
     key = new_key(kms, Origin="EXTERNAL", MultiRegion=True)
     refusing = [name for name in USES + SWITCHES if name not in ("decrypt", "re_encrypt")]
-    rotation = ["disable_key_rotation", "enable_key_rotation", "get_key_rotation_status"]
+    rotation = ["disable_key_rotation", "enable_key_rotation"]
+    assert kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"] is False
     assert outcomes(kms, key, b"", [*refusing, *rotation, *ALWAYS, "cancel_key_deletion"]) == {
         **dict.fromkeys(refusing, "KMSInvalidStateException: is pending import."),
         **dict.fromkeys(

@@ -85,14 +85,14 @@ def test_other_specs_rotation_and_data_key_pairs_are_refused(store):
     client = store.client
     key = store.new_key()
     for spec, usage in (("RSA_2048", "SIGN_VERIFY"), ("HMAC_256", "GENERATE_VERIFY_MAC")):
-        with refused("UnsupportedOperationException"):
+        with refused("ValidationException", f"KeySpec {spec} is not supported for Origin AWS_CLOUDHSM"):
             store.new_key(KeySpec=spec, KeyUsage=usage)
     for rotate in (client.enable_key_rotation, client.rotate_key_on_demand, client.list_key_rotations):
         with refused("UnsupportedOperationException"):
             rotate(KeyId=key)
     with refused("UnsupportedOperationException"):
         client.generate_data_key_pair(KeyId=key, KeyPairSpec="ECC_NIST_P256")
-    with refused("UnsupportedOperationException", "multi-Region"):
+    with refused("ValidationException", "Multi-Region keys are not supported in custom key stores."):
         store.new_key(MultiRegion=True)
 
 
@@ -104,7 +104,7 @@ def test_the_asymmetric_option_allows_key_pairs(store, monkeypatch):
     assert store.client.verify(Signature=signature, **given)["SignatureValid"] is True
     with refused("KMSInvalidSignatureException"):
         store.client.verify(Signature=signature, **given | {"Message": b"y"})
-    with refused("UnsupportedOperationException", "ML_KEM_768 is not supported for Origin AWS_CLOUDHSM"):
+    with refused("ValidationException", "ML_KEM_768 is not supported for Origin AWS_CLOUDHSM"):
         store.new_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")
 
 
@@ -268,7 +268,7 @@ def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer):
     cluster = customer.new_cluster()
     given = {"CustomKeyStoreName": "store", "CloudHsmClusterId": cluster, "KeyStorePassword": PASSWORD}
     given["TrustAnchorCertificate"] = customer.authority.certificate
-    with refused("CloudHsmClusterNotActiveException"):
+    with refused("CloudHsmClusterNotActiveException", "Cluster is not active."):
         client.create_custom_key_store(**given)
     given["CloudHsmClusterId"] = customer.active_cluster()
     with refused("IncorrectTrustAnchorException"):
