@@ -20,9 +20,9 @@ from botocore.exceptions import ClientError
 from botocore.session import Session
 from httpx2 import Client
 
+from aws.console.visitor import logged_in
 from aws.kms.calls import policy
 from bridge.aws import server
-from bridge.aws.console.sessions import Sessions
 from bridge.aws.core import service as service_interface
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.names import SERVICES
@@ -34,7 +34,7 @@ from bridge.aws.iam.identities import ADMINISTRATOR, Identities
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from support import forking
-from support.aws.customer import services_of_server
+from support.aws.customer import Customer, services_of_server
 from support.aws.served import Served
 from support.cli.command import clean_environment, process, run
 from support.waiting import PATIENCE, until
@@ -201,8 +201,7 @@ def test_users_region_is_the_default_region(tmp_path, monkeypatch, own, region):
         Profiles(records, credentials).begin()
     with services_of_server(tmp_path) as services:
         assert services["cloudhsmv2"].home_place.region == region
-    console = Sessions()
-    assert console.find(console.begin("key")).region == region
+    assert logged_in(Customer(tmp_path / "console")).http.get("/").url.path == f"/console/{region}/"
     config.write_text("")
     assert Session().get_config_variable("region") == region
     monkeypatch.setenv("AWS_REGION", "sa-east-1")

@@ -14,8 +14,9 @@ from bridge.aws.api import Api
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.clusters import PORTS
 from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.responses import Fields
-from bridge.aws.console.sessions import Login, Session
+from bridge.aws.console.sessions import Login, LoginKey, Session
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import InvalidInput
 from bridge.aws.core.records import Place
@@ -40,7 +41,7 @@ class PathResource(NamedTuple):
 
 
 class Visit(NamedTuple):
-    """A logged-in user's request. ``region`` is the one that was selected when it arrived."""
+    """A logged-in user's request. ``region`` is the one in its address, and ``path_params`` are the others."""
 
     api: Api
     session: Session
@@ -51,6 +52,11 @@ class Visit(NamedTuple):
     query: Mapping[str, str]
     form: Fields
     region: str
+
+    @property
+    def root(self) -> str:
+        """What links put in front of a page's path."""
+        return f"{PATH}/{self.region}"
 
     def call(self, service: str, operation: str, **params: Any) -> Mapping[str, Any]:
         """Call an operation as an AWS client would, leaving out members that are None or an empty text.
@@ -130,9 +136,17 @@ class Visit(NamedTuple):
         try:
             self.require_cluster(cluster)
         except AwsError:
-            self.session.log_out(cluster)
+            self.log_out(cluster)
             raise
-        return self.session.logins.get(cluster)
+        return self.session.logins.get(LoginKey(self.region, cluster))
+
+    def keep_login(self, cluster: str, login: Login) -> None:
+        """Keep a login for later requests."""
+        self.session.logins[LoginKey(self.region, cluster)] = login
+
+    def log_out(self, cluster: str) -> None:
+        """End the login to a cluster, if there is one."""
+        self.session.log_out(LoginKey(self.region, cluster))
 
     def require_cluster(self, cluster: str) -> None:
         """Check that the user has ``cloudhsm:Connect`` on a cluster.
@@ -187,7 +201,7 @@ class Visit(NamedTuple):
 
 
 class Done(NamedTuple):
-    """A form's result: a notice, and the next page's path (empty for the same page)."""
+    """A form's result: a notice, and the next page's path in the region (empty for the same page)."""
 
     notice: str
     path: str = ""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hmac
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
@@ -16,6 +16,7 @@ from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
+from bridge.aws.console.addresses import login_address, page_or_start, requested_address
 from bridge.aws.console.assets import send_file
 from bridge.aws.console.cluster_names import cluster_origins
 from bridge.aws.console.one_time_links import PATH, redeem
@@ -24,19 +25,21 @@ from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
 from bridge.aws.console.sessions import Sessions
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.models import regions
+from bridge.aws.core.models import is_region, regions
 from bridge.aws.core.records import Records
 from bridge.aws.http.app import client_of
 from bridge.aws.iam.credentials_file import first_place
 from bridge.engine import HsmError
 
 _MOVED_CLOCK_SECONDS = 60.0  # a clock that is further ahead than this was moved
+_SECTIONS = ("/backups", "/kms", "/report")  # the menu's entries, besides the clusters at "/"
 
 
 def _not_found(_: Visit) -> Mapping[str, Any]:
     raise AwsError("NotFound", "There is no such page.", 404)
 
 
+_NO_PAGE = Page("/{path:path}", "refused.html", _not_found)
 _PAGES = (
     *clusters.PAGES,
     *users.PAGES,
@@ -45,7 +48,7 @@ _PAGES = (
     *metrics.PAGES,
     *backups.PAGES,
     *kms.PAGES,
-    Page("/{path:path}", "refused.html", _not_found),
+    _NO_PAGE,
 )
 
 
@@ -56,7 +59,7 @@ class Console:
         self._api = api
         self._records = records
         self._homes = homes
-        self.sessions = Sessions(region=lambda: first_place(records).region)
+        self.sessions = Sessions()
 
         cloudwatch = api.services["cloudwatch"]
         assert isinstance(cloudwatch, CloudWatch)  # noqa: S101 - for mypy
@@ -64,13 +67,13 @@ class Console:
 
     def routes(self) -> list[Route | Mount]:
         """Return the console's routes, and a redirect to it from the root."""
-        handlers: dict[str, Callable[[Request, Fields], Response]] = {
+        handlers = {
+            "/": self._start,
             "/login": self._log_in,
             "/logout": self._log_out,
-            "/region": self._choose_region,
+            "/region": _choose_region,
+            **{f"/{{region}}{page.path}": partial(self._handle_page, page) for page in _PAGES},
         }
-        for page in _PAGES:
-            handlers[page.path] = partial(self._handle_page, page)
 
         files = Route("/files/{name}", send_file)
         pages = [Route(path, with_form_fields(handler), methods=["GET", "POST"]) for path, handler in handlers.items()]
@@ -79,23 +82,30 @@ class Console:
             Mount(PATH, routes=[files, *pages]),
         ]
 
+    def _start(self, request: Request, fields: Fields) -> Response:
+        """Lead to the clusters of the region that clients use unless they name one."""
+        visit = self._visit(request, fields)
+        return redirect(f"/{visit.region}/" if visit else "/login")
+
     def _handle_page(self, page: Page, request: Request, fields: Fields) -> Response:
         """Show a page or send a file; for a POST, run the page's form first."""
+        address = requested_address(request)
         visit = self._visit(request, fields)
         if visit is None:
-            return redirect("/login")
+            return redirect(login_address(address))
+        if not is_region(request.path_params["region"]):
+            return _render_page(_NO_PAGE, visit, None)
+        if request.method != "POST":
+            return _render_page(page, visit, None, visit.session.notices.pop(address, ""))
 
-        failure: AwsError | None = None
         try:
-            if request.method == "POST":
-                submit = _submitted_form(page, visit)
-                result = submit(visit)
-                visit.session.notice = result.notice
-                return redirect(result.path or request.url.path.removeprefix(PATH))
+            result = _submitted_form(page, visit)(visit)
         except (AwsError, HsmError) as error:
-            failure = for_display(error)
+            return _render_page(page, visit, for_display(error))
 
-        return _render_page(page, visit, failure)
+        following = f"/{visit.region}{result.path}" if result.path else address.partition("?")[0]
+        visit.session.notices[following] = result.notice
+        return redirect(following)
 
     def _visit(self, request: Request, fields: Fields) -> Visit | None:
         """Return the request's context; None without a login, or if its access key was revoked."""
@@ -110,20 +120,26 @@ class Console:
             self.sessions.end(_cookie_value(request))
             return None
 
+        path_params = dict(request.path_params)
+        region = path_params.pop("region", "")
         return Visit(
             api=self._api,
             session=session,
             caller=caller,
             client=client_of(request),
             homes=self._homes,
-            path_params=request.path_params,
+            path_params=path_params,
             query=dict(request.query_params),
             form=fields,
-            region=session.region,
+            region=region if is_region(region) else self._first_region(),
         )
+
+    def _first_region(self) -> str:
+        return first_place(self._records).region
 
     def _log_in(self, request: Request, fields: Fields) -> Response:
         code = request.query_params.get("code")
+        way_back = page_or_start(request.query_params.get("next", ""))
         if request.method == "POST":
             key = self._verified_key(fields)
             message = "The access key or its secret is wrong."
@@ -136,15 +152,15 @@ class Console:
 
         if key is not None:
             self.sessions.end(_cookie_value(request))
-            response = redirect("/")
+            response = redirect(way_back)
             cookie = self.sessions.begin(key)
             response.set_cookie(_cookie_name(request), cookie, path=PATH, httponly=True, samesite="strict")
             return response
 
         if request.method == "GET" and self._visit(request, fields):
-            return redirect("/")
+            return redirect(way_back)
         status = 403 if message else 200
-        return render("login.html", status, refusal=message)
+        return render("login.html", status, refusal=message, address=login_address(way_back))
 
     def _verified_key(self, fields: Fields) -> str | None:
         """Return the access key of the login form; None if it or its secret is wrong."""
@@ -158,20 +174,18 @@ class Console:
 
     def _log_out(self, request: Request, fields: Fields) -> Response:
         visit = self._visit(request, fields)
-        if not visit or not _has_valid_token(visit):
-            return redirect("/")
+        if visit and _has_valid_token(visit):
+            self.sessions.end(_cookie_value(request))
 
-        self.sessions.end(_cookie_value(request))
-        return redirect("/login")
+        # Without a login, that page asks for one.
+        return redirect(page_or_start(request.query_params.get("next", "")))
 
-    def _choose_region(self, request: Request, fields: Fields) -> Response:
-        visit = self._visit(request, fields)
-        if visit and _has_valid_token(visit) and visit.field("region") in regions():
-            visit.session.log_out()  # policies are checked for the selected region
-            visit.session.region = visit.field("region")
-            if visit.field("list") in LIST_PATHS:
-                return redirect(visit.field("list"))
-        return redirect("/")
+
+def _choose_region(request: Request, _: Fields) -> Response:
+    """Lead from the menu of regions to a list in the chosen one. A form without scripts cannot build a path."""
+    region = request.query_params.get("region", "")
+    section = request.query_params.get("section", "")
+    return redirect(page_or_start(f"/{region}{section if section in _SECTIONS else '/'}"))
 
 
 def cross_site_page(request: Request) -> Response:
@@ -206,7 +220,7 @@ def _submitted_form(page: Page, visit: Visit) -> Form:
     return found
 
 
-def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response:
+def _render_page(page: Page, visit: Visit, failure: AwsError | None, notice: str = "") -> Response:
     """Render a page with the error above it, or only the error if the page itself fails."""
     template = "refused.html"
     content: dict[str, Any] = {"strictness": visit.strictness()}
@@ -225,9 +239,7 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
     except (AwsError, HsmError) as error:
         failure = failure or for_display(error)
 
-    notice = visit.session.notice
-    visit.session.notice = ""
-    content |= {"visit": visit, "regions": regions(), "notice": notice, "refusal": None}
+    content |= {"visit": visit, "regions": sorted({*regions(), visit.region}), "notice": notice, "refusal": None}
     content["moved"] = visit.api.clock() - time.time() > _MOVED_CLOCK_SECONDS
     if failure is None:
         return render(template, **content)
@@ -238,7 +250,4 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
 
 def _section_of(page: Page) -> str:
     """Return the path of the menu entry that a page belongs to."""
-    for path in ("/backups", "/kms", "/report"):
-        if page.path.startswith(path):
-            return path
-    return "/"
+    return next((path for path in _SECTIONS if page.path.startswith(path)), "/")

@@ -10,7 +10,6 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import NamedTuple
 
-from bridge.aws.iam.credentials_file import usual_region
 from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.engine import Session as HsmSession
@@ -29,18 +28,24 @@ class Login(NamedTuple):
     digest: bytes = b""
 
 
+class LoginKey(NamedTuple):
+    """Where a login holds. Policies can differ between regions, so a page of another region must not find it."""
+
+    region: str
+    cluster: str
+
+
 @dataclass
 class Session:
     """A login to the console."""
 
     access_key: str
     used: float  # time of the last request
-    region: str
-    notice: str = ""  # for the top of the next page
+    notices: dict[str, str] = field(default_factory=dict)  # by their page, so that no other tab takes one
     token: str = field(default_factory=lambda: secrets.token_urlsafe(24), repr=False)  # against CSRF, in each form
-    logins: dict[str, Login] = field(default_factory=dict)  # by cluster ID
+    logins: dict[LoginKey, Login] = field(default_factory=dict)
 
-    def log_out(self, *clusters: str) -> None:
+    def log_out(self, *clusters: LoginKey) -> None:
         """Log out of these clusters, or of all."""
         for name in clusters or tuple(self.logins):
             if login := self.logins.pop(name, None):
@@ -50,10 +55,8 @@ class Session:
 class Sessions:
     """All sessions, by cookie. They end with the server."""
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic, region: Callable[[], str] = usual_region) -> None:
-        """``region`` returns the one in which a session begins."""
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
-        self._region = region
         self._lock = threading.Lock()
         self._sessions: dict[bytes, Session] = {}
 
@@ -61,7 +64,7 @@ class Sessions:
         """Start a session and return its cookie."""
         cookie = secrets.token_urlsafe(24)
         with self._lock:
-            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock(), self._region())
+            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock())
         return cookie
 
     def find(self, cookie: str) -> Session | None:
@@ -77,7 +80,7 @@ class Sessions:
         """Return a cluster's ID for each login to it."""
         with self._lock:
             # Requests add logins without the lock, so copy them.
-            return [cluster for session in self._sessions.values() for cluster in tuple(session.logins)]
+            return [key.cluster for session in self._sessions.values() for key in tuple(session.logins)]
 
     def run_due_tasks(self) -> None:
         """End idle logins."""

@@ -114,7 +114,7 @@ def _show_key(visit: Visit) -> Mapping[str, Any] | Response:
     cluster = visit.describe()
     login = visit.login(cluster["ClusterId"])
     if login is None or login.role is None:
-        return redirect(f"/clusters/{cluster['ClusterId']}/users")
+        return redirect(f"/{visit.region}/clusters/{cluster['ClusterId']}/users")
 
     reference = visit.path_params["key"]
     found = describe_keys(login.hsm, [_handle(reference)])
@@ -163,8 +163,8 @@ def _log_in(visit: Visit) -> Done:
         raise
 
     if not signature:
-        visit.session.log_out(cluster)
-    visit.session.logins[cluster] = login._replace(role=role, name=login.hsm.user_name, digest=b"")
+        visit.log_out(cluster)
+    visit.keep_login(cluster, login._replace(role=role, name=login.hsm.user_name, digest=b""))
     return Done("")
 
 
@@ -186,19 +186,19 @@ def _pending_login(visit: Visit, cluster: str) -> Login:
 def _start_second_factor(visit: Visit) -> Done:
     cluster = visit.describe()["ClusterId"]
     login = visit.connect(cluster)
-    visit.session.log_out(cluster)
+    visit.log_out(cluster)
     _await_signature(visit, cluster, login)
     return Done("")
 
 
 def _await_signature(visit: Visit, cluster: str, login: Login) -> None:
     digest = login.hsm.mfa_token()
-    visit.session.logins[cluster] = login._replace(digest=digest)
+    visit.keep_login(cluster, login._replace(digest=digest))
 
 
 def _log_out(visit: Visit) -> Done:
     visit.login(visit.path_params["cluster"])
-    visit.session.log_out(visit.path_params["cluster"])
+    visit.log_out(visit.path_params["cluster"])
     return Done("You are logged out of the cluster.")
 
 

@@ -26,7 +26,7 @@ def cluster(customer: Customer) -> str:
 
 def rows(visitor: Visitor, cluster: str, search: str = "") -> list[str]:
     """Return what each row shows between its time and its HSM, newest first."""
-    answer = visitor.http.get(f"/console/clusters/{cluster}/log", params={"search": search})
+    answer = visitor.get(f"/clusters/{cluster}/log", search=search)
     assert answer.status_code == 200
     return [" ".join(_FOLDED_TEXT_OR_TAG.sub(" ", row).split()) for row in _ROW.findall(answer.text)]
 
@@ -76,7 +76,7 @@ def test_events_of_a_deleted_log_group_are_hidden(customer, visitor, cluster):
 
 
 def test_log_needs_the_permission_to_search_it(customer, cluster):
-    answer = denied(customer, "logs:FilterLogEvents").http.get(f"/console/clusters/{cluster}/log")
+    answer = denied(customer, "logs:FilterLogEvents").get(f"/clusters/{cluster}/log")
 
     assert "not authorized to perform: logs:FilterLogEvents" in text(answer)
     assert "alice" not in answer.text

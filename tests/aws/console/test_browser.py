@@ -138,7 +138,7 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 
     page.get_by_label("Region").select_option("us-east-1")
     page.get_by_role("button", name="Go", exact=True).click()
-    page.get_by_role("button", name=f"KMS keys in {REGION}").click()
+    page.get_by_role("link", name=f"KMS keys in {REGION}").click()
     page.get_by_text("payments" * 25).wait_for()
     require_room(page)
 

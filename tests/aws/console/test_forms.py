@@ -10,7 +10,6 @@ from starlette.routing import Mount, Route
 
 from aws.console.visitor import logged_in, text
 from aws.kms.calls import NOTHING
-from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.page import Page
 from bridge.aws.console.routes import _PAGES
 from bridge.aws.iam.evaluation import Decision, decide
@@ -20,8 +19,8 @@ from support.aws.customer import ADMIN_PASSWORD, Customer
 from support.docs.pages import block
 
 FORMS = [(page.path, do) for page in _PAGES if isinstance(page, Page) for do in page.forms]
-OWN = {"/login", "/logout", "/region"}
-"""Forms that only change the browser's session."""
+OWN = {"/", "/login", "/logout", "/region"}
+"""Routes that only lead to a page, or change the browser's session."""
 
 
 def auditor_policy() -> Any:
@@ -60,9 +59,8 @@ class Desk:
         assert "logged in as admin" in text(self.send(users, do="log-in", **login))
         self.customer.identities.set_policy("grace", FIRST_ACCOUNT, policy)
 
-    def send(self, path: str, **fields: str) -> Any:
-        address = path.format(**self.names)
-        return self.visitor.http.post(f"{PATH}{address}", data=self.fields | fields)
+    def send(self, path: str, region: str = REGION, **fields: str) -> Any:
+        return self.visitor.post(path.format(**self.names), self.fields | fields, region=region)
 
     def everything(self) -> Any:
         """Return everything that forms could change."""
@@ -86,7 +84,7 @@ def desk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
 def test_form_list_covers_every_route(desk):
     (mount,) = (route for route in desk.visitor.console.routes() if isinstance(route, Mount))
     taking = {route.path for route in mount.routes if isinstance(route, Route) and "POST" in (route.methods or ())}
-    assert taking == OWN | {page.path for page in _PAGES}
+    assert taking == OWN | {f"/{{region}}{page.path}" for page in _PAGES}
     assert len(FORMS) > 15
 
 
@@ -104,21 +102,18 @@ def test_every_form_is_denied_without_permission(desk, policy):
 def test_every_page_is_denied_without_permission(desk):
     desk.allow(NOTHING)
     paths = [page.path for page in _PAGES if "path" not in page.path]
-    answers = {path: text(desk.visitor.http.get(f"{PATH}{path.format(**desk.names)}")) for path in paths}
+    answers = {path: text(desk.visitor.get(path.format(**desk.names))) for path in paths}
     allowed = [path for path, answer in answers.items() if "grace is not authorized to perform" not in answer]
     assert allowed == ["/kms/create"]  # an empty form
 
 
-def test_choosing_another_region_ends_the_login_to_a_cluster(desk):
+def test_login_to_a_cluster_does_not_hold_in_another_region(desk):
     here = {"Action": "cloudhsm:Connect", "Resource": f"arn:aws:cloudhsm:{REGION}:*:cluster/*"}
     policy = {**ADMINISTRATOR, "Statement": [*ADMINISTRATOR["Statement"], {"Effect": "Deny", **here}]}
     desk.allow(policy)
     before = desk.everything()
-    desk.send("/region", region="eu-west-1")
-    try:
-        assert "Your login to the cluster has ended" in text(desk.send("/clusters/{cluster}/users", do="create-user"))
-    finally:
-        desk.send("/region", region=REGION)
+    answer = desk.send("/clusters/{cluster}/users", "eu-west-1", do="create-user")
+    assert "Your login to the cluster has ended" in text(answer)
     assert desk.everything() == before
 
 

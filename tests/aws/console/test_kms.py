@@ -43,11 +43,11 @@ def test_key_is_created_changed_and_deleted(customer, visitor):
     assert "Enable key" in text(visitor.submit(page, "restore"))
     visitor.submit(page, "delete", days="7")
     customer.clock.move(7 * DAY)
-    assert f"There is no KMS key {key} in {REGION}" in text(visitor.http.get(f"/console{page}"))
+    assert f"There is no KMS key {key} in {REGION}" in text(visitor.get(page))
 
 
 def test_all_key_types_are_offered(customer, visitor):
-    kinds = re.findall(r'<option value="(\w+ \w+)"', visitor.http.get("/console/kms/create").text)
+    kinds = re.findall(r'<option value="(\w+ \w+)"', visitor.get("/kms/create").text)
     assert kinds[0] == SYMMETRIC
     assert len(kinds) > 15
     key, _ = create(visitor, kind="SIGN_VERIFY ECC_NIST_P256")
@@ -68,7 +68,7 @@ def test_key_remains_if_its_alias_is_refused(visitor):
 def test_key_is_created_in_a_key_store(customer, visitor):
     store = KeyStore(customer)
     place = f"AWS_CLOUDHSM {store.identifier}"
-    offered = visitor.http.get("/console/kms/create").text
+    offered = visitor.get("/kms/create").text
     assert f'<option value="{place}" disabled>store, not connected</option>' in offered
     store.connect()
     key, content = create(visitor, store=place)
@@ -140,5 +140,5 @@ def test_list_pages_all_keys_and_hides_forbidden_details(customer, visitor):
     nobody = json.dumps({"Statement": [{"Effect": "Deny", "Principal": "*", "Action": "kms:*", "Resource": "*"}]})
     client.put_key_policy(KeyId=hidden, Policy=nobody, BypassPolicyLockoutSafetyCheck=True)
     pages = "".join(visitor.pages("/kms"))
-    assert sorted(re.findall(r'href="/console/kms/([0-9a-f-]{36})"', pages)) == sorted(keys)
+    assert sorted(re.findall(r'href="[^"]+/kms/([0-9a-f-]{36})"', pages)) == sorted(keys)
     assert f"{hidden} You may not view this key's details" in visitor.read("/kms")

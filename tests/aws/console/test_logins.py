@@ -7,11 +7,12 @@ import pytest
 from aws.console.visitor import URL, Visitor, text
 from bridge.aws.console import one_time_links
 from bridge.aws.console.one_time_links import new_link
-from bridge.aws.console.sessions import Login, Sessions
+from bridge.aws.console.sessions import Login, LoginKey, Sessions
 from bridge.aws.http.app import MAX_BODY_BYTES
 from bridge.aws.iam.credentials_file import FIRST_USER
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
+from support.aws.account import REGION
 from support.aws.customer import Customer, session_in
 from support.users import log_in
 
@@ -41,10 +42,10 @@ def test_expired_link_is_refused(customer, visitor, monkeypatch):
 
 
 def test_pages_redirect_to_the_login(customer, visitor):
-    for path in ("/", "/console", "/console/create", "/console/clusters/cluster-aaaaaaaaaaa"):
+    for path in ("/", "/console", "/console/eu-west-3/create", "/console/no/such/page"):
         assert "Secret access key" in text(visitor.http.get(path))
     cluster = customer.new_cluster()
-    assert "Secret access key" in text(visitor.http.post(f"/console/clusters/{cluster}", data={"do": "delete"}))
+    assert "Secret access key" in text(visitor.post(f"/clusters/{cluster}", {"do": "delete"}))
     assert customer.described(cluster)["State"] == "UNINITIALIZED"
 
 
@@ -75,9 +76,8 @@ def test_login_ends_with_logout_and_with_its_access_key(customer, visitor):
 def test_form_without_the_sessions_token_does_nothing(customer, visitor):
     visitor.http.get(new_link(customer.users, URL))
     cluster = customer.new_cluster()
-    visitor.http.post("/console/region", data={"region": "eu-central-1", "token": visitor.token("/")})
     for token in ("", "x", "ü"):
-        answer = visitor.http.post(f"/console/clusters/{cluster}", data={"do": "delete", "token": token})
+        answer = visitor.post(f"/clusters/{cluster}", {"do": "delete", "token": token})
         assert answer.status_code == 403
         visitor.http.post("/console/logout", data={"token": token})
     assert customer.described(cluster)["State"] == "UNINITIALIZED"
@@ -89,7 +89,7 @@ def test_cookie_and_headers_keep_other_origins_out(customer, visitor):
     cookie = answer.headers["set-cookie"]
     assert cookie.startswith("hsmbridge-4566=")
     assert {"HttpOnly", "SameSite=strict", "Path=/console"} < set(cookie.split("; "))
-    headers = visitor.http.get("/console/").headers
+    headers = visitor.get("/").headers
     assert headers["content-security-policy"].startswith("default-src 'none'; ")
     assert "unsafe" not in headers["content-security-policy"]
     assert headers["cache-control"] == "no-store"
@@ -103,7 +103,7 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home):
     found = sessions.find(cookie)
     opened = Cluster(home)
     assert found is not None
-    found.logins["cluster-aaaaaaaaaaa"] = Login(opened, log_in(opened, "alice"), Role.CRYPTO_USER, "alice")
+    found.logins[LoginKey(REGION, "cluster-aaaaaaaaaaa")] = Login(opened, log_in(opened, "alice"))
     with session_in(home, "admin") as admin:
         with pytest.raises(HsmError, match="logged in"):
             admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
@@ -117,7 +117,7 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home):
 
 
 def test_oversized_upload_is_refused_with_a_page(visitor):
-    answer = visitor.http.post("/console/create", files={"signed": "x" * MAX_BODY_BYTES})
+    answer = visitor.post("/create", {}, files={"signed": "x" * MAX_BODY_BYTES})
     assert answer.status_code == 413
     assert "at most" in text(answer)
 

@@ -19,9 +19,8 @@ def test_lists_name_other_regions_and_lead_there(home):
     for path in ("/", "/backups", "/kms"):
         assert "In other regions ap-south-1: KMS keys eu-west-3: Clusters Backups" in visitor.read(path)
 
-    fields = {"token": visitor.token("/"), "region": "eu-west-3", "list": "/backups"}
-    assert f"copied from {REGION}" in text(visitor.http.post("/console/region", data=fields))
-    assert visitor.http.post("/console/region", data=fields | {"list": "/other"}).url.path == "/console/"
+    assert 'href="/console/eu-west-3/backups"' in visitor.get("/").text
+    assert f"copied from {REGION}" in visitor.read("/backups", "eu-west-3")
 
 
 def test_deleted_clusters_and_other_accounts_do_not_count(customer, visitor):
@@ -37,4 +36,4 @@ def test_only_permitted_regions_are_named(customer, forbidden, is_shown):
     customer.client("cloudhsmv2", "eu-west-3").create_cluster(**NEW)
     visitor = denied(customer, "*", Condition={"StringEquals": {"aws:RequestedRegion": forbidden}})
 
-    assert ("eu-west-3" in text(visitor.http.get("/console/"))) is is_shown
+    assert ("eu-west-3" in text(visitor.get("/"))) is is_shown

@@ -37,7 +37,7 @@ def test_cluster_is_created_and_initialized_with_forms(customer, visitor):
     assert "create the first HSM" in visitor.read(page)
     created = text(visitor.submit(page, "create-hsm", zone=f"{REGION}b"))
     assert "You created hsm-" in created
-    request = visitor.http.get(f"/console{page}/certificates/ClusterCsr")
+    request = visitor.get(f"{page}/certificates/ClusterCsr")
     assert request.headers["content-disposition"] == f'attachment; filename="{cluster}_ClusterCsr.csr"'
     files = {"signed": customer.authority.sign(request.text), "anchor": customer.authority.certificate}
     assert "Next: activate the cluster" in text(visitor.submit(page, "initialize", files))
@@ -108,7 +108,7 @@ def test_input_is_escaped(visitor, typed):
     refused = visitor.submit("/create", "create", type="hsm2m.medium", name=typed, subnet="subnet-11111111")
     assert "Tags have letters, digits" in text(refused)
     assert f'value="{escape(typed)}"' in refused.text
-    listed = visitor.http.get("/console/backups", params={"cluster": typed})
+    listed = visitor.get("/backups", cluster=typed)
     assert f"Backups of {typed} " in text(listed)
     assert typed not in refused.text + listed.text
 
@@ -123,7 +123,7 @@ def test_errors_have_no_member_names_or_patterns(customer, visitor):
         "Choose a file in PEM": visitor.submit(page, "initialize", signed="\x00\x01", anchor=""),
         "The cluster certificate is not for this": visitor.submit(page, "initialize", signed=signed, anchor=signed),
         "has a value that AWS does not accept": visitor.submit(page, "delete-hsm", hsm="mine"),
-        "There is no backup mine": visitor.http.get("/console/backups/mine"),
+        "There is no backup mine": visitor.get("/backups/mine"),
     }
     for message, answer in refusals.items():
         assert message in text(answer)
@@ -153,7 +153,7 @@ def test_tags_are_added_and_removed(customer, visitor):
 
 @pytest.mark.parametrize(("path", "missing"), [("clusters/cluster-aaaaaaaaaaa", "cluster"), ("keys", "such page")])
 def test_missing_resource_or_page_is_a_404(visitor, path, missing):
-    answer = visitor.http.get(f"/console/{path}")
+    answer = visitor.get(f"/{path}")
     assert answer.status_code == 404
     assert f"There is no {missing}" in text(answer)
 
@@ -204,7 +204,7 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     owner = visitor.submit(page, "delete-user", role="crypto-user", name="alice")
     assert "owns 1 keys" in text(owner)
     visitor.submit(page, "log-in", role="crypto-user", name="alice", password="alice-password")
-    (reference,) = re.findall(r'name="key" value="(\w+)"', visitor.http.get(f"/console{page}").text)
+    (reference,) = re.findall(r'name="key" value="(\w+)"', visitor.get(page).text)
     assert "No keys yet" in text(visitor.submit(page, "delete-key", key=reference))
     assert "not a key reference" in text(visitor.submit(page, "delete-key", key="payments"))
     visitor.submit(page, "log-in", role="admin", name="admin", password="first-password")
@@ -269,7 +269,7 @@ def test_login_with_a_second_factor(customer, visitor):
 
 
 def test_hsm_type_is_changed_and_rolled_back(customer, visitor):
-    types = re.findall(r'value="(hsm.*)" required( \w+)', visitor.http.get("/console/create").text)
+    types = re.findall(r'value="(hsm.*)" required( \w+)', visitor.get("/create").text)
     assert types == [("hsm1.medium", " disabled"), ("hsm2m.medium", " checked")]
     cluster = customer.active_cluster()
     page = f"/clusters/{cluster}"
@@ -300,7 +300,7 @@ def test_audit_log_is_searched(customer, visitor):
     assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?search=CN_LOGIN+-SUCCESS&last=day")
     assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
     assert "No matches" in visitor.read(f"{page}?search=mallory")
-    refused = visitor.http.get(f"/console{page}?search=%7B")
+    refused = visitor.get(f"{page}?search=%7B")
     assert refused.status_code == 400
     assert "Invalid filter pattern" in text(refused)
 
@@ -336,7 +336,7 @@ def test_audit_log_starts_with_the_newest_events(customer, visitor):
 
 def test_metrics_are_plotted(customer, visitor):
     cluster = customer.active_cluster()
-    page = visitor.http.get(f"/console/clusters/{cluster}/metrics?last=day")
+    page = visitor.get(f"/clusters/{cluster}/metrics?last=day")
     assert "Keys 0 " in text(page)
     assert page.text.count("<polyline") == 4
 
@@ -345,10 +345,10 @@ def test_page_refreshes_while_a_state_changes(tmp_path):
     customer = Customer(tmp_path, delays=REALISTIC)
     browser = logged_in(customer)
     cluster = customer.new_cluster()
-    page = f"/console/clusters/{cluster}"
+    page = f"/clusters/{cluster}"
 
     def require(*, changing: bool) -> None:
-        content = browser.http.get(page).text
+        content = browser.get(page).text
         # A refresh would lose typed input and opened sections.
         for field in ('name="days"', "<details>", 'id="step"'):
             assert (field in content) is not changing
@@ -367,4 +367,4 @@ def test_page_refreshes_while_a_state_changes(tmp_path):
     browser.submit(f"/clusters/{cluster}", "activate", password="first-password", again="first-password")
     require(changing=True)
     customer.clock.move(REALISTIC.activate)
-    assert "refresh" not in browser.http.get(page).text
+    assert "refresh" not in browser.get(page).text

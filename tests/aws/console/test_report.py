@@ -58,7 +58,7 @@ def test_report_shows_a_finding_with_remedy_place_and_source(customer, visitor, 
     record(customer.home(cluster), REFUSED.name, place=PLACE)
     record(customer.home(cluster), "sign", "RSA 2048", times=1234)
 
-    answer = visitor.http.get(f"/console{page.format(cluster)}")
+    answer = visitor.get(page.format(cluster))
 
     assert "This would fail in production." in text(answer)
     assert f"AWS refuses 1 {REFUSED.name}" in text(answer)
@@ -98,7 +98,7 @@ def test_report_has_all_places_as_text(customer, visitor, cluster):
     for number in range(5):
         record(customer.home(cluster), "any-principal", MARKUP, f"{MARKUP}{number}")
 
-    answer = visitor.http.get("/console/report")
+    answer = visitor.get("/report")
 
     assert text(answer).count("<img src=x>`a`\\u202e") == 7  # the detail, each place, and the first place again
     assert "<img" not in answer.text
@@ -113,7 +113,7 @@ def test_report_counts_the_hsms_for_a_rate(customer, visitor, cluster):
 
 @pytest.mark.parametrize("rate", ["0", "-1", "many", "9" * 5000])
 def test_wrong_rate_is_refused(visitor, rate):
-    answer = visitor.http.get("/console/report", params={"rate": rate})
+    answer = visitor.get("/report", rate=rate)
 
     assert answer.status_code == 400
     assert "as a whole number" in text(answer)
@@ -128,7 +128,7 @@ def test_reports_need_the_permission_to_connect(customer, cluster):
     reader = logged_in(customer, policy=policy(("Allow", "cloudhsm:Describe*", "*")))
 
     for page in ("/report", f"/clusters/{cluster}/report"):
-        assert "not authorized to perform: cloudhsm:Connect" in text(reader.http.get(f"/console{page}"))
+        assert "not authorized to perform: cloudhsm:Connect" in text(reader.get(page))
 
 
 def test_user_of_one_cluster_sees_only_its_report(customer, cluster):
@@ -136,20 +136,20 @@ def test_user_of_one_cluster_sees_only_its_report(customer, cluster):
     user = logged_in(customer, policy=allowed)
 
     assert "Operations" in user.read(f"/clusters/{cluster}/report")
-    assert "not authorized" in text(user.http.get("/console/report"))
+    assert "not authorized" in text(user.get("/report"))
 
 
 def test_user_who_is_denied_one_cluster_does_not_see_the_homes_report(customer, cluster):
     user = logged_in(customer, policy=policy(("Allow", "*", "*"), ("Deny", "cloudhsm:*", arn(cluster))))
 
-    assert "explicit deny" in text(user.http.get("/console/report"))
+    assert "explicit deny" in text(user.get("/report"))
 
 
 def test_administrator_of_another_account_sees_neither_report(customer, cluster):
     stranger = logged_in(customer, account="444455556666")
 
-    assert stranger.http.get("/console/report").status_code == 403
-    assert stranger.http.get(f"/console/clusters/{cluster}/report").status_code == 404
+    assert stranger.get("/report").status_code == 403
+    assert stranger.get(f"/clusters/{cluster}/report").status_code == 404
 
 
 def names_in(folder: Path) -> set[str]:
@@ -201,7 +201,7 @@ def test_clearing_needs_to_see_and_to_modify_each_cluster(customer, cluster, pag
 def test_clearing_needs_a_form_of_this_login(customer, visitor, cluster):
     record(customer.home(cluster), REFUSED.name)
 
-    assert visitor.http.post("/console/report", data={"do": "clear", "token": "old"}).status_code == 403
+    assert visitor.post("/report", {"do": "clear", "token": "old"}).status_code == 403
     assert REFUSED.name in visitor.read("/report?do=clear")
 
 
@@ -221,14 +221,14 @@ def test_every_page_shows_the_strict_mode(customer, visitor, strictness, words):
     customer.api.findings.strictness = lambda: strictness
 
     for page in ("/", "/kms", "/report", "/missing"):
-        assert f">Strict mode: {words}<" in visitor.http.get(f"/console{page}").text
+        assert f">Strict mode: {words}<" in visitor.get(page).text
 
 
 def test_pages_of_a_stricter_cluster_show_its_mode(customer, visitor, cluster):
     set_strictness(customer.home(cluster), Strictness.ON)
 
-    assert ">Strict mode: on<" in visitor.http.get(f"/console/clusters/{cluster}").text
-    assert ">Strict mode: off<" in visitor.http.get("/console/").text
+    assert ">Strict mode: on<" in visitor.get(f"/clusters/{cluster}").text
+    assert ">Strict mode: off<" in visitor.get("/").text
 
 
 def log_in_to(visitor: Visitor, cluster: str, name: str) -> str:
@@ -257,7 +257,7 @@ def test_key_shows_its_label_and_templates_as_text(customer, visitor, cluster):
         handle = new_aes(session, TOKEN=True, LABEL=MARKUP, WRAP_TEMPLATE=((Attribute.LABEL, "<b>inner"),))
     log_in_to(visitor, cluster, "alice")
 
-    answer = visitor.http.get(f"/console/clusters/{cluster}/keys/{handle:#x}")
+    answer = visitor.get(f"/clusters/{cluster}/keys/{handle:#x}")
 
     assert "label <img src=x>`a`\\u202e" in text(answer)
     assert "wrap-template label <b>inner" in text(answer)
@@ -275,7 +275,7 @@ def test_key_is_shown_only_to_a_login_that_sees_it(customer, visitor, cluster):
     assert "Log in to the cluster" in visitor.read(page)
 
     log_in_to(visitor, cluster, "bob")
-    answer = visitor.http.get(f"/console{page}")
+    answer = visitor.get(page)
     assert answer.status_code == 404
     assert "payments" not in answer.text
 
@@ -284,6 +284,6 @@ def test_key_is_shown_only_to_a_login_that_sees_it(customer, visitor, cluster):
 def test_wrong_key_reference_is_refused(visitor, cluster, reference):
     log_in_to(visitor, cluster, "alice")
 
-    answer = visitor.http.get(f"/console/clusters/{cluster}/keys/{reference}")
+    answer = visitor.get(f"/clusters/{cluster}/keys/{reference}")
 
     assert "is not a key reference" in text(answer)

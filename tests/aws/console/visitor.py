@@ -1,7 +1,7 @@
 """A console user with an HTTP client in place of a browser."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from html import unescape
 from typing import Any
 
@@ -27,37 +27,44 @@ class Visitor:
         self.console = Console(account.api, account.users, Homes(account.folder, lambda: None))
         self.http = TestClient(Starlette(routes=self.console.routes()), base_url=URL)
 
-    def log_in(self, key: str, secret: str | None, region: str = REGION) -> None:
-        """Log in with an access key, and choose a region."""
-        assert self.http.post(f"{PATH}/login", data={"key": key, "secret": secret}).url.path == f"{PATH}/"
-        answer = self.http.post(f"{PATH}/region", data={"region": region, "token": self.token("/")})
-        assert f"<option selected>{region}</option>" in answer.text
+    def log_in(self, key: str, secret: str | None) -> None:
+        """Log in with an access key."""
+        answer = self.http.post(f"{PATH}/login", data={"key": key, "secret": secret}, follow_redirects=False)
+        assert answer.headers["location"] == f"{PATH}/"
+
+    def get(self, path: str, region: str = REGION, **query: str) -> Response:
+        """Return a page."""
+        return self.http.get(f"{PATH}/{region}{path}", params=query or None)
+
+    def post(self, path: str, fields: Mapping[str, Any], files: Any = None, region: str = REGION) -> Response:
+        """Send exactly these fields to a page."""
+        return self.http.post(f"{PATH}/{region}{path}", data=fields, files=files)
 
     def token(self, path: str) -> str:
         """Return the token of a page's forms."""
-        found = _TOKEN.search(self.http.get(f"{PATH}{path}").text)
+        found = _TOKEN.search(self.get(path).text)
         assert found
         return found[1]
 
-    def read(self, path: str) -> str:
+    def read(self, path: str, region: str = REGION) -> str:
         """Return the text of a page, as people read it."""
-        answer = self.http.get(f"{PATH}{path}")
+        answer = self.get(path, region)
         assert answer.status_code == 200, text(answer)
         return text(answer)
 
     def pages(self, path: str) -> Iterator[str]:
         """Yield a page and all that follow it."""
-        address = f"{PATH}{path}"
+        address = f"{PATH}/{REGION}{path}"
         while address:
             page = self.http.get(address)
             yield page.text
             following = re.search(r'href="([^"]+)" rel="next"', page.text)
             address = str(page.url.join(unescape(following[1]))) if following else ""
 
-    def submit(self, path: str, do: str, files: Any = None, **fields: Any) -> Response:
+    def submit(self, path: str, do: str, files: Any = None, region: str = REGION, **fields: Any) -> Response:
         """Submit a form on a page, and return the resulting page."""
         content = {"token": self.token(path), "do": do, **{name.replace("_", "-"): fields[name] for name in fields}}
-        return self.http.post(f"{PATH}{path}", data=content, files=files)
+        return self.post(path, content, files, region)
 
 
 def logged_in(account: Account, /, **options: Any) -> Visitor:
