@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 from bridge.aws.console.cluster_names import visible_clusters
@@ -64,11 +63,7 @@ def _tags(visit: Visit, key: str) -> Sequence[Tag] | None:
 
 
 def _show_create_form(visit: Visit) -> Mapping[str, Any]:
-    stores = []
-    with suppress(AwsError):  # a user who may create keys may lack this permission
-        # Not look_up(): the report must know that this user has waited for the connection.
-        stores = visit.call("kms", "DescribeCustomKeyStores")["CustomKeyStores"]
-    return {"specs": SPECS, "uses": _USES, "stores": stores}
+    return {"specs": SPECS, "uses": _USES, "stores": list(visible_key_stores(visit).values())}
 
 
 def _create(visit: Visit) -> Done:

@@ -70,7 +70,7 @@ class Visit(NamedTuple):
     def look_up(self, service: str, operation: str, **params: Any) -> Mapping[str, Any]:
         """Read a detail that a page can do without; the result is empty if the call is denied or fails.
 
-        Policies apply as in :meth:`call`. The user did not ask for this call, so it does not change the report.
+        Policies apply as in :meth:`call`. The user did not ask for this call, so it uses up no injected fault.
         """
         try:
             return self._replace(api=self.api.unobserved()).call(service, operation, **params)
@@ -121,8 +121,9 @@ class Visit(NamedTuple):
 
         opened = self.homes.open(cluster)
         try:
-            session = opened.open_session(SessionRules(door=Door.NETWORK))
-            return Login(opened, session)
+            # A person is no program, and stays out of the report. The strict mode applies all the same.
+            rules = SessionRules(door=Door.NETWORK, internal=True, as_aws=self.strictness(cluster))
+            return Login(opened, opened.open_session(rules))
         except BaseException:
             opened.close()
             raise

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hmac
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -30,6 +31,7 @@ from bridge.aws.core.records import Records
 from bridge.aws.http.app import client_of
 from bridge.aws.iam.credentials_file import first_place
 from bridge.engine import HsmError
+from bridge.engine.findings.observations import NO_COUNTS
 
 _MOVED_CLOCK_SECONDS = 60.0  # a clock that is further ahead than this was moved
 _SECTIONS = ("/backups", "/kms", "/report")  # the menu's entries, besides the clusters at "/"
@@ -123,7 +125,7 @@ class Console:
         path_params = dict(request.path_params)
         region = path_params.pop("region", "")
         return Visit(
-            api=self._api,
+            api=_outside_the_report(self._api),
             session=session,
             caller=caller,
             client=client_of(request),
@@ -179,6 +181,15 @@ class Console:
 
         # Without a login, that page asks for one.
         return redirect(page_or_start(request.query_params.get("next", "")))
+
+
+def _outside_the_report(api: Api) -> Api:
+    """Return the API for a person, who is no program.
+
+    It refuses the same calls, but counts nothing. It also has its own memory of quotas and of awaited changes, so
+    that a person neither causes a program's finding nor hides one.
+    """
+    return replace(api, findings=replace(api.findings, observations=NO_COUNTS))
 
 
 def _choose_region(request: Request, _: Fields) -> Response:

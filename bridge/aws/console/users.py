@@ -15,7 +15,7 @@ from bridge.aws.console.responses import redirect
 from bridge.aws.console.sessions import Login
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import parse_token
-from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session
+from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session, SessionRules
 from bridge.engine.keys.attributes import number
 from bridge.engine.keys.material import size_name
 from bridge.engine.notations import attributes_json
@@ -74,7 +74,7 @@ def _login_roles(visit: Visit, cluster: str) -> Sequence[str]:
         return []
 
     with closing(visit.homes.open(cluster)) as opened:
-        existing = {user.role for user in opened.open_session().users()}
+        existing = {user.role for user in opened.open_session(SessionRules(internal=True)).users()}
     return [name for name, role in _ROLES.items() if role in existing]
 
 

@@ -9,7 +9,6 @@ import pytest
 from aws.console.visitor import Visitor, denied, logged_in, text
 from aws.kms.calls import new_key, state
 from aws.kms.key_store import KeyStore
-from bridge.store.home.unseen_changes import MIGRATION, UnseenChanges
 from support.aws.account import DAY, REGION
 from support.aws.customer import Customer
 
@@ -108,28 +107,12 @@ def test_external_key_store_shows_its_proxy(proxy):
     assert f"outside {store} Connected an external key store https://" in visitor.read("/kms")
 
 
-def test_only_the_form_for_a_new_key_counts_as_waiting_for_a_store(customer, visitor):
-    store = KeyStore(customer)
-    store.client.connect_custom_key_store(CustomKeyStoreId=store.identifier)
-    unseen = UnseenChanges(store.home)
-    unseen.add(MIGRATION, DAY)
-
-    visitor.read("/kms")
-    assert customer.api.findings.is_early(store.identifier)
-    assert MIGRATION in unseen.names()
-
-    visitor.read("/kms/create")
-    assert not customer.api.findings.is_early(store.identifier)
-
-
-def test_details_of_a_page_use_up_no_quota_and_no_fault(customer, visitor):
+def test_details_of_a_page_use_up_no_fault(customer, visitor):
     new_key(customer.client("kms"))
-    customer.api.findings.count = Mock()
     customer.api.inject_fault = Mock()
 
     visitor.read("/kms")
 
-    customer.api.findings.count.assert_called_once()
     customer.api.inject_fault.assert_called_once_with("kms", "ListKeys")
 
 
