@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import secrets
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from functools import cache
@@ -185,6 +186,7 @@ def _templates() -> Environment:
         "with_code": _with_code,
     }
     environment.globals |= {"console": PATH, "version": __version__, "limits": limits, "retention": RETENTION_DAYS}
+    environment.globals["new_form_id"] = secrets.token_urlsafe
 
     for name in ("parts.html", "cluster_parts.html"):
         macros = vars(environment.get_template(name).module)

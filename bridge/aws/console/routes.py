@@ -25,6 +25,7 @@ from bridge.aws.console.other_regions import LIST_PATHS, other_regions
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
 from bridge.aws.console.sessions import Sessions
+from bridge.aws.console.submissions import Destination, Outcome
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import is_region, regions
 from bridge.aws.core.records import Records
@@ -100,14 +101,12 @@ class Console:
         if request.method != "POST":
             return _render_page(page, visit, None, visit.session.notices.pop(address, ""))
 
-        try:
-            result = _submitted_form(page, visit)(visit)
-        except (AwsError, HsmError) as error:
-            return _render_page(page, visit, for_display(error))
+        outcome = visit.session.submissions.run_once(address, fields, partial(_run_form, page, visit, address))
+        if isinstance(outcome, AwsError):
+            return _render_page(page, visit, outcome)
 
-        following = f"/{visit.region}{result.path}" if result.path else address.partition("?")[0]
-        visit.session.notices[following] = result.notice
-        return redirect(following)
+        visit.session.notices[outcome.address] = outcome.notice
+        return redirect(outcome.address)
 
     def _visit(self, request: Request, fields: Fields) -> Visit | None:
         """Return the request's context; None without a login, or if its access key was revoked."""
@@ -219,6 +218,17 @@ def _cookie_value(request: Request) -> str:
 def _has_valid_token(visit: Visit) -> bool:
     """Return whether a form has this session's CSRF token."""
     return hmac.compare_digest(visit.session.token.encode(), visit.field("token").encode())
+
+
+def _run_form(page: Page, visit: Visit, address: str) -> Outcome:
+    try:
+        done = _submitted_form(page, visit)(visit)
+    except (AwsError, HsmError) as error:
+        return for_display(error)
+
+    if done.path:
+        return Destination(f"/{visit.region}{done.path}", done.notice)
+    return Destination(address.partition("?")[0], done.notice)
 
 
 def _submitted_form(page: Page, visit: Visit) -> Form:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import NamedTuple
 
+from bridge.aws.console.submissions import Submissions
 from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.engine import Session as HsmSession
@@ -41,6 +42,7 @@ class Session:
 
     access_key: str
     used: float  # time of the last request
+    submissions: Submissions
     notices: dict[str, str] = field(default_factory=dict)  # by their page, so that no other tab takes one
     token: str = field(default_factory=lambda: secrets.token_urlsafe(24), repr=False)  # against CSRF, in each form
     logins: dict[LoginKey, Login] = field(default_factory=dict)
@@ -64,7 +66,7 @@ class Sessions:
         """Start a session and return its cookie."""
         cookie = secrets.token_urlsafe(24)
         with self._lock:
-            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock())
+            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock(), Submissions(self._clock))
         return cookie
 
     def find(self, cookie: str) -> Session | None:

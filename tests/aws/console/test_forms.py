@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterator
 from contextlib import closing
+from secrets import token_urlsafe
 from typing import Any
 
 import pytest
@@ -60,7 +61,9 @@ class Desk:
         self.customer.identities.set_policy("grace", FIRST_ACCOUNT, policy)
 
     def send(self, path: str, region: str = REGION, **fields: str) -> Any:
-        return self.visitor.post(path.format(**self.names), self.fields | fields, region=region)
+        return self.visitor.post(
+            path.format(**self.names), self.fields | fields | {"form": token_urlsafe()}, region=region
+        )
 
     def everything(self) -> Any:
         """Return everything that forms could change."""

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping
 from html import unescape
+from secrets import token_urlsafe
 from typing import Any
 
 from httpx2 import Response
@@ -46,6 +47,10 @@ class Visitor:
         assert found
         return found[1]
 
+    def new_form(self, path: str, do: str) -> dict[str, str]:
+        """Return the hidden fields of a form that was never sent, even if the page does not offer it."""
+        return {"token": self.token(path), "do": do, "form": token_urlsafe()}
+
     def read(self, path: str, region: str = REGION) -> str:
         """Return the text of a page, as people read it."""
         answer = self.get(path, region)
@@ -63,7 +68,7 @@ class Visitor:
 
     def submit(self, path: str, do: str, files: Any = None, region: str = REGION, **fields: Any) -> Response:
         """Submit a form on a page, and return the resulting page."""
-        content = {"token": self.token(path), "do": do, **{name.replace("_", "-"): fields[name] for name in fields}}
+        content = self.new_form(path, do) | {name.replace("_", "-"): fields[name] for name in fields}
         return self.post(path, content, files, region)
 
 
