@@ -157,7 +157,7 @@ class Interfaces:
         identities = Identities(self._records, tests=options.test_credentials)
         api = Api(self.services, identities, now, self._trail.record, before_call, findings)
 
-        console = Console(api, self._records, Homes(home))
+        console = Console(api, self._records)
         self._sessions = console.sessions
         self.timer_tasks = (self._records.refresh, api.run_due_tasks, console.sessions.run_due_tasks)
 

@@ -14,7 +14,7 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Mount, Route
 
 from bridge.aws.api import Api
-from bridge.aws.cloudhsm import Homes
+from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
 from bridge.aws.console.addresses import login_address, page_or_start, requested_address
@@ -58,11 +58,15 @@ _PAGES = (
 class Console:
     """All pages."""
 
-    def __init__(self, api: Api, records: Records, homes: Homes) -> None:
+    def __init__(self, api: Api, records: Records) -> None:
         self._api = api
         self._records = records
-        self._homes = homes
         self.sessions = Sessions()
+
+        cloudhsm = api.services["cloudhsmv2"]
+        assert isinstance(cloudhsm, CloudHsm)  # noqa: S101 - for mypy
+        self._homes = cloudhsm.homes
+        self._homes.before_drop.append(self.sessions.log_out_of)
 
         cloudwatch = api.services["cloudwatch"]
         assert isinstance(cloudwatch, CloudWatch)  # noqa: S101 - for mypy

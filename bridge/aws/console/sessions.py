@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import sha256
+from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws.console.submissions import Submissions
@@ -83,6 +84,14 @@ class Sessions:
         with self._lock:
             # Requests add logins without the lock, so copy them.
             return [key.cluster for session in self._sessions.values() for key in tuple(session.logins)]
+
+    def log_out_of(self, home: Path) -> None:
+        """End all logins to a cluster whose home is about to be deleted. Its next HSM gets a new home."""
+        with self._lock:
+            for session in self._sessions.values():
+                for key, login in tuple(session.logins.items()):
+                    if login.cluster.home == home:
+                        session.log_out(key)
 
     def run_due_tasks(self) -> None:
         """End idle logins."""

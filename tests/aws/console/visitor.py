@@ -10,7 +10,6 @@ from httpx2 import Response
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
-from bridge.aws.cloudhsm import Homes
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.routes import Console
 from support.aws.account import REGION, Account
@@ -25,7 +24,7 @@ class Visitor:
     """A client of an account's console."""
 
     def __init__(self, account: Account) -> None:
-        self.console = Console(account.api, account.users, Homes(account.folder, lambda: None))
+        self.console = Console(account.api, account.users)
         self.http = TestClient(Starlette(routes=self.console.routes()), base_url=URL)
 
     def log_in(self, key: str, secret: str | None) -> None:
