@@ -10,16 +10,18 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import closing
 from typing import Any, NamedTuple
 
-from bridge.aws.cloudwatch.filter_patterns import compile_filter
 from bridge.aws.cloudwatch.logs import PREFIX, Logs, StreamEvent
 from bridge.aws.console.page import SPANS, Page, Visit
+from bridge.aws.console.responses import format_time
 from bridge.aws.core.pagination import parse_token
 from bridge.aws.core.records import Place
 from bridge.engine.model.audit import Event, Opcode
 from bridge.engine.model.audit_text import format_record, format_response
+from bridge.quoting import printable
 
 _PAGE_SIZE = 100
 _SEARCH_SECONDS = 2.0  # per page; the next page continues the search
+_REFUSED = "Refused"
 
 _ACTIONS: Mapping[Opcode, str] = {
     Opcode.INIT_TOKEN: "Initialize HSM",
@@ -63,18 +65,26 @@ class _Target(NamedTuple):
 class _Row(NamedTuple):
     """An event in the page's table."""
 
-    time: float  # seconds since 1970
+    time: str
     hsm: str
     action: str
     user: str  # who acted; empty if nobody was logged in
     targets: Sequence[_Target]
     response: str
     is_refusal: bool
+    opcode: str  # CloudWatch's name of the action
     message: str  # as in CloudWatch
 
-    def text(self) -> str:
-        """Return the text that a search looks at."""
-        return "\n".join([self.action, self.user, *map(" ".join, self.targets), self.message])
+    def shows(self, words: Iterable[str]) -> bool:
+        """Return whether the row shows all these words, in any case.
+
+        Of the folded message, only the whole opcode counts: its other words, such as "Key", are in most events.
+        """
+        targets = map(" ".join, self.targets)
+        verdict = _REFUSED if self.is_refusal else ""
+        cells = [self.time, self.action, self.user, *targets, verdict, self.response, self.hsm]
+        text = " ".join(map(printable, cells)).casefold()
+        return all(word in text or word == self.opcode.casefold() for word in map(str.casefold, words))
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
@@ -94,18 +104,18 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     if after := parse_token(visit.query.get("after", "")):
         end = min(after, end)
 
-    # The user needs the permission for this search in CloudWatch, and CloudTrail logs it.
-    visit.call("logs", "FilterLogEvents", logGroupName=group, filterPattern=search, startTime=now, limit=1)
-    matches = compile_filter(search)
+    # The user needs the permission for a search in CloudWatch, and CloudTrail logs it.
+    visit.call("logs", "FilterLogEvents", logGroupName=group, startTime=now, limit=1)
+    words = search.split()
 
     def is_wanted(row: _Row) -> bool:
-        return (row.is_refusal or not only_refusals) and matches(row.text())
+        return (row.is_refusal or not only_refusals) and row.shows(words)
 
     logs = visit.api.services["logs"]
     assert isinstance(logs, Logs)  # noqa: S101 - for mypy
     with closing(logs.newest_first(Place(visit.caller.account, visit.region), group, start, end)) as events:
         rows, next_end = _one_page(events, is_wanted)
-    return content | {"events": rows, "after": next_end}
+    return content | {"events": rows, "after": next_end, "refused": _REFUSED}
 
 
 def _one_page(events: Iterable[StreamEvent], is_wanted: Callable[[_Row], bool]) -> tuple[Sequence[_Row], int | None]:
@@ -131,13 +141,14 @@ def _row(found: StreamEvent) -> _Row:
     event = found.record.event
     user = event.user if event.opcode is Opcode.LOGIN else event.actor
     return _Row(
-        time=event.time / 1_000_000,
+        time=format_time(event.time / 1_000_000, ":%S"),
         hsm=found.stream,
         action=_ACTIONS.get(event.opcode) or event.opcode.name.replace("_", " ").capitalize(),
         user=user.name if user else "",
         targets=_targets(event),
         response=format_response(event).rpartition(": ")[2],
         is_refusal=bool(event.response),
+        opcode=f"CN_{event.opcode.name}",
         message=format_record(found.record),
     )
 

@@ -135,6 +135,11 @@ def for_display(error: AwsError | HsmError) -> AwsError:
     return AwsError(error.code, message, error.status)
 
 
+def format_time(seconds: float, more: str = "") -> str:
+    """Format a time; ``:%S`` adds the seconds."""
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%d %H:%M{more}} UTC"
+
+
 def _parse_form(content_type: str, body: bytes) -> Fields:
     """Parse a form, with files as text.
 
@@ -180,7 +185,7 @@ def _templates() -> Environment:
         lstrip_blocks=True,
     )
     environment.filters |= {
-        "moment": _format_time,
+        "moment": format_time,
         "words": _format_state,
         "look": _state_style,
         "with_code": _with_code,
@@ -207,11 +212,6 @@ def _with_code(text: str) -> Markup:
     for index in range(1, len(parts), 2):
         parts[index] = Markup("<code>{}</code>").format(parts[index])
     return Markup().join(parts)
-
-
-def _format_time(seconds: float, more: str = "") -> str:
-    """Format a time; ``:%S`` adds the seconds."""
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%d %H:%M{more}} UTC"
 
 
 def _format_state(state: str) -> str:

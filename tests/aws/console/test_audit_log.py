@@ -65,8 +65,32 @@ def test_search_finds_what_a_row_shows_and_what_cloudwatch_has(customer, visitor
         handle = new_aes(alice, TOKEN=True)
         alice.destroy(handle)
 
-    for search in ("Delete alice", f"{handle:#018x} -Generate", "CN_TOMBSTONE_OBJECT"):
+    for search in ("Delete alice", f"{handle:#018x} dElEtE", "CN_TOMBSTONE_OBJECT"):
         assert rows(visitor, cluster, search) == [f"Delete key alice key {handle:#018x} SUCCESS"]
+
+
+def test_search_finds_exactly_the_rows_that_show_the_words(customer, visitor, cluster):
+    with session_in(customer.home(cluster), "alice") as alice:
+        alice.destroy(new_aes(alice, TOKEN=True))
+        with pytest.raises(HsmError):
+            alice.destroy(1)
+
+    def whole_rows(search: str) -> list[str]:
+        page = visitor.get(f"/clusters/{cluster}/log", search=search).text
+        return [_FOLDED_TEXT_OR_TAG.sub(" ", row) for row in re.findall(r"<time>.*?</tr>", page, re.DOTALL)]
+
+    every_row = whole_rows("")
+    day, second, *_ = every_row[0].split()
+    shown = ["delete", "Refused", "refused KEY", second[:5], day[4:], "utc", "hsm-", "user", "CKR_", "Log in"]
+    for search in shown:
+        expected = [row for row in every_row if all(word in row.lower() for word in search.lower().split())]
+        assert expected, search
+        assert whole_rows(search) == expected
+
+
+def test_no_character_of_a_search_has_a_special_meaning(visitor, cluster):
+    for search in ('"', "{", "[a", "?alice", "-alice", "%.*%", "\\", "*", "ü\x00", "x" * 2000, "Sequence"):
+        assert rows(visitor, cluster, search) == [], search
 
 
 def test_events_of_a_deleted_log_group_are_hidden(customer, visitor, cluster):

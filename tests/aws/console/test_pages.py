@@ -297,12 +297,9 @@ def test_audit_log_is_searched(customer, visitor):
     customer.add_hsm(cluster)
     with closing(Cluster(customer.home(cluster))) as opened, pytest.raises(HsmError):
         opened.open_session().login(Role.CRYPTO_USER, "mallory", b"a-password")
-    assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?search=CN_LOGIN+-SUCCESS&last=day")
+    assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?search=CN_LOGIN+refused&last=day")
     assert "Opcode : CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
     assert "No matches" in visitor.read(f"{page}?search=mallory")
-    refused = visitor.get(f"{page}?search=%7B")
-    assert refused.status_code == 400
-    assert "Invalid filter pattern" in text(refused)
 
 
 def test_audit_log_marks_and_selects_refusals(customer, visitor):
