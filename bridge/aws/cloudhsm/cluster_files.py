@@ -208,7 +208,7 @@ class Homes:
         if self.devices(cluster):
             return
 
-        found = self._read_backup(name)
+        found = self.read_backup(name)
         settings = encode(replace(found.settings, hsm_type=hsm_type))
         records = list(found.records)
         for index, record in enumerate(records):
@@ -228,14 +228,15 @@ class Homes:
             address=hsm.address,
         )
 
-    def _read_backup(self, name: str) -> Backup:
+    def read_backup(self, name: str) -> Backup:
+        """Return the content of a backup."""
         file = self._backups / name
         with translate_errors(self._backups):
             return unseal(file, file.read_bytes(), self.secret(self._backups).hex())
 
     def certificates(self, name: str) -> ClusterCertificates:
         """Return the ``Certificates`` member of a cluster that is restored from a backup."""
-        found = self._read_backup(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
+        found = self.read_backup(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
         if not found:
             return {}
         return {"ClusterCertificate": found.decode()}

@@ -3,11 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
-from bridge.aws.cloudhsm.backup_retention import expiry_time
+from bridge.aws.cloudhsm.resource_records import BACKUP
 from bridge.aws.console.cluster_names import visible_clusters
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
+from bridge.aws.core.records import Place
+
+
+class _Expiry(NamedTuple):
+    """When a backup expires."""
+
+    time: float
+    is_newest: bool  # of its cluster; it then stays until there is a newer one
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:
@@ -22,7 +30,7 @@ def _list(visit: Visit) -> Mapping[str, Any]:
     return {
         "backups": backups,
         "clusters": clusters,
-        "expiry": _expiry(backups, clusters),
+        "expiry": _expiry(visit, backups),
         "after": found.get("NextToken"),
         "cluster": cluster,
     }
@@ -32,21 +40,35 @@ def _clusters_of(visit: Visit, backups: Sequence[Any]) -> Mapping[str, Any]:
     return visible_clusters(visit, {backup["ClusterId"] for backup in backups if "ClusterId" in backup})
 
 
-def _expiry(backups: Sequence[Any], clusters: Mapping[str, Any]) -> Mapping[str, float]:
-    """Return the expiry times by backup ID, for the backups of these clusters."""
-    times = {}
-    for backup in backups:
-        time = expiry_time(backup, clusters.get(backup.get("ClusterId", "")))
+def _expiry(visit: Visit, backups: Sequence[Any]) -> Mapping[str, _Expiry]:
+    """Return by ID when these backups expire, if they do. AWS's API does not say it."""
+    place = Place(visit.caller.account, visit.region)
+    stored = visit.cloudhsm.records.all(BACKUP, place)
+    usable = [each for each in stored.values() if each["BackupState"] in ("CREATE_IN_PROGRESS", "READY")]
+
+    newest: dict[str | None, float] = {}
+    for backup in usable:
+        cluster = backup.get("ClusterId")
+        newest[cluster] = max(backup["CreateTimestamp"], newest.get(cluster, 0))
+
+    wanted = {backup["BackupId"] for backup in backups}
+    found = {}
+    for backup in usable:
+        if backup["BackupId"] not in wanted:
+            continue
+
+        # The stored time outlives the cluster and its retention policy.
+        time = backup.get("_due") if backup["BackupState"] == "READY" else visit.cloudhsm.expiry(place, backup)
         if time is not None:
-            times[backup["BackupId"]] = time
-    return times
+            found[backup["BackupId"]] = _Expiry(time, backup["CreateTimestamp"] == newest[backup.get("ClusterId")])
+    return found
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
     backup = visit.describe()
     changing = backup["BackupState"].endswith("_IN_PROGRESS")
     clusters = _clusters_of(visit, [backup])
-    return {"backup": backup, "clusters": clusters, "expiry": _expiry([backup], clusters), "changing": changing}
+    return {"backup": backup, "clusters": clusters, "expiry": _expiry(visit, [backup]), "changing": changing}
 
 
 def _set_never_expires(visit: Visit) -> Done:
@@ -60,7 +82,7 @@ def _set_never_expires(visit: Visit) -> Done:
 _FORMS: Mapping[str, Form] = {
     "copy": cloudhsm_form(
         "CopyBackupToRegion",
-        "The copy is in {to}: choose that region to see it.",
+        "The copy is in {to}.",
         BackupId="backup",
         DestinationRegion="to",
     ),

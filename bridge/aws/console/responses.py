@@ -67,6 +67,7 @@ _STATE_STYLES = {
     "Failed": "bad",
     "Degraded": "bad",
     "Pending deletion": "bad",
+    "Pending replica deletion": "bad",
     "Deleted": "bad",
     "Unavailable": "bad",
 }

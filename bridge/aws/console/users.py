@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
+from bridge.aws.console.backed_up_keys import backed_up_keys
 from bridge.aws.console.page import Done, Form, Page, Visit
 from bridge.aws.console.responses import redirect
 from bridge.aws.console.sessions import Login
@@ -30,6 +31,7 @@ _ROLES = {role.value: role for role in (Role.CRYPTO_USER, Role.ADMIN)}
 class _KeyRow(NamedTuple):
     """A key as the pages name it."""
 
+    handle: int
     reference: str
     label: str
     kind: str  # its type and size
@@ -48,24 +50,33 @@ def _show(visit: Visit) -> Mapping[str, Any]:
             digest = base64.b64encode(login.digest).decode()
         return {"cluster": cluster, "login": None, "roles": _login_roles(visit, cluster["ClusterId"]), "digest": digest}
 
-    keys_section = _keys_section(visit, login.hsm)
+    keys_section = _keys_section(visit, login)
     users = [user for user in login.hsm.users() if user.role in _ROLES.values()]
     return {"cluster": cluster, "login": login, "roles": list(_ROLES), "users": users, **keys_section}
 
 
-def _keys_section(visit: Visit, session: Session) -> Mapping[str, Any]:
+def _keys_section(visit: Visit, login: Login) -> Mapping[str, Any]:
     """Return the template's variables for one page of the keys that a login sees."""
     label = visit.query.get("label", "")
     template = {}
     if label:
         template[Attribute.LABEL] = label
-    handles = session.find(template)
+    handles = login.hsm.find(template)
 
     start = parse_token(visit.query.get("after", "")) or 0
     end = start + _PAGE_SIZE
-    keys = [_key_row(key) for key in describe_keys(session, handles[start:end])]
+    keys = describe_keys(login.hsm, handles[start:end])
     after = str(end) if end < len(handles) else None
-    return {"keys": keys, "count": len(handles), "after": after, "label": label}
+
+    own = [key.handle for key in keys if login.role is Role.CRYPTO_USER and key.owner == login.name]
+    return {
+        "keys": [_key_row(key) for key in keys],
+        "own": own,
+        "copies": backed_up_keys(visit, login.cluster, own),
+        "count": len(handles),
+        "after": after,
+        "label": label,
+    }
 
 
 def _login_roles(visit: Visit, cluster: str) -> Sequence[str]:
@@ -84,6 +95,7 @@ def _key_row(key: KeyInfo) -> _KeyRow:
     key_class = ObjectClass(number(attributes, Attribute.CLASS))
 
     return _KeyRow(
+        handle=key.handle,
         reference=f"0x{key.handle:016x}",
         label=str(attributes.get(Attribute.LABEL) or ""),
         kind=f"{key_type.name.replace('_', ' ')} {size_name(attributes)}",
