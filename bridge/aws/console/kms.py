@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any
+from urllib.parse import urlencode
 
 from bridge.aws.console.cluster_names import visible_clusters
 from bridge.aws.console.key_stores import visible_key_stores
@@ -81,13 +82,14 @@ def _create(visit: Visit) -> Done:
     )
     key = response["KeyMetadata"]["KeyId"]
 
-    notice = "You created this key."
-    if visit.field("alias"):
+    if alias := visit.field("alias"):
         try:
             _create_alias(visit, key)
         except AwsError as error:
-            notice = f"You created this key, but it has no alias. {for_display(error).message}"
-    return Done(notice, f"/kms/{key}")
+            reason = for_display(error).message.replace("`", "")  # a notice is plain text, since it repeats input
+            notice = f"You created this key, but it has no alias. {reason}"
+            return Done(notice, f"/kms/{key}?{urlencode({'alias': alias})}")
+    return Done("You created this key.", f"/kms/{key}")
 
 
 def _create_alias(visit: Visit, key: str) -> None:
@@ -124,8 +126,14 @@ def _add_alias(visit: Visit) -> Done:
 
 
 def _remove_alias(visit: Visit) -> Done:
-    visit.call("kms", "DeleteAlias", AliasName=f"alias/{visit.field('alias')}")
-    return Done(f"The alias {visit.field('alias')} is removed.")
+    alias = visit.field("alias")
+    # DeleteAlias names no key, and the alias may have moved to another one since the page was shown.
+    aliases = _aliases(visit, visit.path_params["key"])
+    if aliases is not None and alias not in aliases:
+        raise AwsError("NotFoundException", f"This key no longer has the alias {alias}.")
+
+    visit.call("kms", "DeleteAlias", AliasName=f"alias/{alias}")
+    return Done(f"The alias {alias} is removed.")
 
 
 def _tag(visit: Visit) -> Done:

@@ -19,6 +19,7 @@ class _Metric(NamedTuple):
     """What a plot shows."""
 
     title: str
+    counts: str  # what it counts; commands are in backticks
     namespace: str
     name: str
     statistic: str
@@ -27,17 +28,38 @@ class _Metric(NamedTuple):
 class _Plot(NamedTuple):
     """A drawn metric."""
 
-    title: str
+    metric: _Metric
     lines: Sequence[str]  # the points of each SVG polyline
     top: float  # the value at the top edge
     last: float | None  # the newest value, if there is one
 
 
 _METRICS = {
-    "requests": _Metric("Requests per minute", OWN_NAMESPACE, REQUESTS, "Average"),
-    "keys": _Metric("Keys", NAMESPACE, "HsmKeysTokenOccupied", "Maximum"),
-    "session_keys": _Metric("Session keys", NAMESPACE, "HsmKeysSessionOccupied", "Maximum"),
-    "sessions": _Metric("Sessions", NAMESPACE, "HsmSessionCount", "Maximum"),
+    "requests": _Metric(
+        "Requests per minute",
+        "Only requests to the cluster's daemon. KMS and programs that open the home themselves, such as "
+        "`hsmbridge java`, do not count.",
+        OWN_NAMESPACE,
+        REQUESTS,
+        "Average",
+    ),
+    "keys": _Metric(
+        "Keys", "The token keys of all users, on the HSM with the most.", NAMESPACE, "HsmKeysTokenOccupied", "Maximum"
+    ),
+    "session_keys": _Metric(
+        "Session keys",
+        "Only session keys of programs that use the daemon, on the HSM with the most.",
+        NAMESPACE,
+        "HsmKeysSessionOccupied",
+        "Maximum",
+    ),
+    "sessions": _Metric(
+        "Sessions",
+        "Only sessions with the daemon, and those of this console, KMS and the external key store proxy.",
+        NAMESPACE,
+        "HsmSessionCount",
+        "Maximum",
+    ),
 }
 
 # In SVG units; the page stretches the drawing.
@@ -72,13 +94,13 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     plots = []
     for result in found:
         points = list(zip(result["Timestamps"], result["Values"], strict=True))
-        plots.append(_plot(_METRICS[result["Id"]].title, points, start, end, period))
+        plots.append(_plot(_METRICS[result["Id"]], points, start, end, period))
 
     drawing = {"width": _WIDTH, "height": _HEIGHT, "start": start, "end": end}
     return {"cluster": cluster, "last": last, "spans": list(SPANS), "plots": plots, **drawing}
 
 
-def _plot(title: str, points: Sequence[tuple[float, float]], start: float, end: float, period: float) -> _Plot:
+def _plot(metric: _Metric, points: Sequence[tuple[float, float]], start: float, end: float, period: float) -> _Plot:
     top = _round_up(max((value for _, value in points), default=0))
     lines: list[list[str]] = []
     previous = None
@@ -96,7 +118,7 @@ def _plot(title: str, points: Sequence[tuple[float, float]], start: float, end: 
 
     drawn = [" ".join(line) for line in lines]
     last = points[-1][1] if points else None
-    return _Plot(title, drawn, top, last)
+    return _Plot(metric, drawn, top, last)
 
 
 def _round_up(value: float) -> float:

@@ -32,6 +32,8 @@ DAY = 24 * 3600
 SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two weeks": 14 * DAY}
 """The time ranges that pages offer, in seconds."""
 
+_SECRET_FIELDS = frozenset({"password", "again", "signature"})
+
 
 class PathResource(NamedTuple):
     """The cluster or backup that a page's path names."""
@@ -196,6 +198,12 @@ class Visit(NamedTuple):
         """Return a form field without surrounding white space."""
         return self.form.get(name, [""])[0].strip()
 
+    def typed(self, do: str) -> Mapping[str, str]:
+        """Return the input of a form that has just been refused, without its secrets; empty for any other form."""
+        if self.field("do") != do:
+            return {}
+        return {name: values[0] for name, values in self.form.items() if name not in _SECRET_FIELDS}
+
     def secret(self, name: str) -> bytes:
         """Return a password exactly as it was typed."""
         return self.form.get(name, [""])[0].encode()
@@ -250,7 +258,12 @@ TAG_FORMS: Mapping[str, Form] = {"tag": _tag, "untag": _untag}
 
 
 class Page(NamedTuple):
-    """A page. ``show`` returns the template's variables or a download; ``forms`` are selected by the field ``do``."""
+    """A page.
+
+    Attributes:
+        show: returns the template's variables, or a download. If only a part fails, ``failure`` has its error.
+        forms: by the field ``do``.
+    """
 
     path: str
     template: str

@@ -19,7 +19,13 @@ _MAX_RATE_DIGITS = 9
 
 def _show(visit: Visit) -> Mapping[str, Any]:
     scope = scope_of(visit)
-    rate = _rate(visit)
+    rate = None
+    failure = None
+    try:
+        rate = _rate(visit)
+    except AwsError as error:
+        failure = error
+
     report = report_of(collect(scope.home, only=scope.folders), rate)
     errors = Errors(report)
     return {
@@ -29,6 +35,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
         "groups": words.groups(report, verbose=True),
         "errors": errors,
         "lists": _lists(report, errors),
+        "failure": failure,
         "may_clear": may_clear(visit),
     }
 

@@ -74,6 +74,7 @@ _STATE_STYLES = {
 
 _MAX_FIELDS = 200
 
+_CODE = re.compile(r"`([^`]+)`")
 _BOUNDARY = re.compile(r'boundary="?([^";]{1,70})')
 _NAME = re.compile(rb'content-disposition: *form-data; *name="([^"]*)"', re.IGNORECASE)
 
@@ -208,8 +209,8 @@ def _visible_text(value: object) -> object:
 
 
 def _with_code(text: str) -> Markup:
-    """Escape a text of hsmbridge's own, and show what it has in backticks as code."""
-    parts = printable(text).split("`")
+    """Escape a message, and show what it has between backticks as code."""
+    parts = _CODE.split(printable(text))
     for index in range(1, len(parts), 2):
         parts[index] = Markup("<code>{}</code>").format(parts[index])
     return Markup().join(parts)

@@ -164,8 +164,10 @@ class Console:
 
         if request.method == "GET" and self._visit(request, fields):
             return redirect(way_back)
+
         status = 403 if message else 200
-        return render("login.html", status, refusal=message, address=login_address(way_back))
+        typed_key = fields.get("key", [""])[0]
+        return render("login.html", status, refusal=message, address=login_address(way_back), key=typed_key)
 
     def _verified_key(self, fields: Fields) -> str | None:
         """Return the access key of the login form; None if it or its secret is wrong."""
@@ -261,6 +263,8 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None, notice: str
         content |= {**found, "section": _section_of(page), "strictness": strictness}
         content["origins"] = cluster_origins(visit.homes)
         template = page.template
+        if error_of_part := found.get("failure"):
+            failure = failure or for_display(error_of_part)
     except (AwsError, HsmError) as error:
         failure = failure or for_display(error)
 

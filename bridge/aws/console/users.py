@@ -16,7 +16,7 @@ from bridge.aws.console.responses import redirect
 from bridge.aws.console.sessions import Login
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import parse_token
-from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session, SessionRules
+from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, Role, Session, SessionRules
 from bridge.engine.keys.attributes import number
 from bridge.engine.keys.material import size_name
 from bridge.engine.notations import attributes_json
@@ -50,9 +50,14 @@ def _show(visit: Visit) -> Mapping[str, Any]:
             digest = base64.b64encode(login.digest).decode()
         return {"cluster": cluster, "login": None, "roles": _login_roles(visit, cluster["ClusterId"]), "digest": digest}
 
-    keys_section = _keys_section(visit, login)
-    users = [user for user in login.hsm.users() if user.role in _ROLES.values()]
-    return {"cluster": cluster, "login": login, "roles": list(_ROLES), "users": users, **keys_section}
+    content: dict[str, Any] = {"cluster": cluster, "login": login, "roles": list(_ROLES)}
+    try:
+        content["users"] = [user for user in login.hsm.users() if user.role in _ROLES.values()]
+        content |= _keys_section(visit, login)
+    except HsmError as error:
+        # The user can still log out, and an admin manages users even if the keys fail the availability check.
+        content["failure"] = error
+    return content
 
 
 def _keys_section(visit: Visit, login: Login) -> Mapping[str, Any]:

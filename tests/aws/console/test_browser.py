@@ -49,6 +49,17 @@ _WRAPPED_TEXTS = """part => {
     return wrapped;
 }"""
 
+_CLICK_TWICE = "button => { button.click(); setTimeout(() => button.click(), 120); }"
+
+_CRAMPED_BUTTONS = """() => {
+    const shown = selector => [...document.querySelectorAll(selector)].filter(each => each.checkVisibility());
+    const isNear = (a, b) => Math.max(a.left - b.right, b.left - a.right, a.top - b.bottom, b.top - a.bottom) < 8;
+    return shown("button.danger")
+        .filter(button => shown("button, summary").some(
+            other => other != button && isNear(button.getBoundingClientRect(), other.getBoundingClientRect())))
+        .map(button => button.textContent);
+}"""
+
 
 @pytest.fixture
 def browser() -> Iterator[Any]:
@@ -61,10 +72,11 @@ def browser() -> Iterator[Any]:
 
 
 def require_room(page: Any) -> None:
-    """Fail if a page is wider than a phone, a tablet or a desktop window."""
+    """Fail if a page is wider than a phone, a tablet or a desktop window, or a red button touches another."""
     for width in (390, 900, 970, 1280):
         page.set_viewport_size({"width": width, "height": 800})
         assert page.evaluate("document.documentElement.scrollWidth - innerWidth") <= 0, (page.url, width)
+        assert page.evaluate(_CRAMPED_BUTTONS) == [], (page.url, width)
 
 
 def wrapped_texts(part: Any) -> list[str]:
@@ -153,6 +165,108 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
     assert complaints == []
 
 
+def new_tab(context: Any, address: str) -> Any:
+    page = context.new_page()
+    page.set_default_timeout(PATIENCE * 1000)
+    page.goto(address)
+    return page
+
+
+def click_twice(page: Any, name: str) -> None:
+    """Click a button twice. The first answer is held back, so that the second click always meets the same form."""
+    held = []
+
+    def hold_first(route: Any) -> None:
+        if route.request.method != "POST":
+            route.continue_()
+            return
+
+        held.append(route.fetch(max_redirects=0))
+        if len(held) > 1:
+            route.fulfill(response=held[-1])
+
+    page.route("**/*", hold_first)
+    with page.expect_event("load"):
+        page.get_by_role("button", name=name).evaluate(_CLICK_TWICE)
+    page.unroute("**/*")
+    assert len(held) == 2
+
+
+def test_tabs_keep_their_own_regions(served, browser):
+    kms = served.client("kms", region="eu-north-1")
+    key = kms.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+    kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-3")
+    context = browser.new_context()
+    first = new_tab(context, f"{served.url}/console/eu-north-1/kms/{key}")
+    expect(first.get_by_label("Secret access key")).to_be_visible()
+
+    second = new_tab(context, served.run("console").strip())
+    first.reload()
+    second.get_by_label("Region").select_option("eu-west-3")
+    second.get_by_role("button", name="Go", exact=True).click()
+    second.wait_for_url("**/eu-west-3/")
+    first.get_by_role("button", name="Disable key").click()
+
+    expect(first.get_by_role("status")).to_have_text("No program can use the key.")
+    assert not kms.describe_key(KeyId=key)["KeyMetadata"]["Enabled"]
+    assert served.client("kms", region="eu-west-3").describe_key(KeyId=key)["KeyMetadata"]["Enabled"]
+
+
+def test_double_click_creates_one_and_going_back_another(served, browser):
+    region = "ca-central-1"  # no other test creates anything here
+    page = new_tab(browser.new_context(), served.run("console").strip())
+    page.goto(f"{served.url}/console/{region}/create")
+    page.get_by_label("NON_FIPS").check()
+    click_twice(page, "Create cluster")
+    click_twice(page, "Create HSM")
+    expect(page.get_by_role("status")).to_contain_text("You created hsm-")
+    (cluster,) = served.client("cloudhsmv2", region=region).describe_clusters()["Clusters"]
+    assert len(cluster["Hsms"]) == 1
+
+    kms = served.client("kms", region=region)
+    page.goto(f"{served.url}/console/{region}/kms/create")
+    click_twice(page, "Create key")
+    expect(page.get_by_role("status")).to_have_text("You created this key.")
+    assert len(kms.list_keys()["Keys"]) == 1
+
+    page.go_back()
+    page.get_by_role("button", name="Create key").click()
+    expect(page.get_by_role("status")).to_have_text("You created this key.")
+    assert len(kms.list_keys()["Keys"]) == 2
+
+
+def test_deleting_a_user_asks_first_and_touches_no_other_button(container, browser):
+    login = dict(line.split("=", 1) for line in container.run("login", "--format", "env").splitlines())
+    page = new_tab(browser.new_context(), container.run("console").strip())
+    page.get_by_role("link", name="cluster-").click()
+    page.get_by_role("link", name="Users and keys").click()
+    page.get_by_label("Role").select_option("admin")
+    page.get_by_role("textbox", name="User").fill("admin")
+    page.get_by_label("Password").fill(login["HSMBRIDGE_ADMIN_PASSWORD"])
+    page.get_by_role("button", name="Log in", exact=True).click()
+
+    user = page.get_by_role("textbox", name="User")
+    password = page.get_by_label("Password", exact=True)
+    expect(page.get_by_role("button", name="Create user")).to_be_visible()
+    user.fill("carol")
+    password.fill("secret")
+    password.press("Enter")
+    expect(page.get_by_role("alert")).to_be_visible()
+    expect(user).to_have_value("carol")
+    expect(password).to_have_value("")
+    password.fill("carols-password")
+    password.press("Enter")
+
+    row = page.get_by_role("row", name="carol")
+    delete = row.get_by_role("button", name="Delete user")
+    row.get_by_text("Change password").click()
+    expect(delete).to_be_hidden()
+    row.get_by_text("Delete", exact=True).click()
+    require_room(page)
+    delete.click()
+    expect(page.get_by_role("status")).to_contain_text("carol is deleted")
+
+
 def test_long_report_and_key_fit_every_width(container, browser):
     with closing(StoredCounts(container.home / SERVICE)) as uses:
         for name in FINDINGS:
@@ -217,6 +331,7 @@ def test_report_of_ten_findings_is_scanned_opened_and_cleared(container, browser
     lines.first.press("Enter")
     expect(remedy).to_be_visible()
 
+    page.get_by_text("Clear this report").click()
     page.get_by_role("button", name="Clear report").click()
     expect(page.get_by_role("status")).to_contain_text("You cleared the report.")
     expect(lines).to_have_count(0)

@@ -98,3 +98,4 @@ def test_strict_mode_applies_to_a_person_too(customer, visitor):
 
     assert "disable-key-availability-check" in page
     assert "payments" not in page
+    assert "Log out of the cluster" in page

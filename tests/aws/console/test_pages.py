@@ -63,7 +63,7 @@ def test_login_page_shows_commands_for_its_environment(visitor, monkeypatch, var
         monkeypatch.setenv(name, "1")
     visitor.http.cookies.clear()
     page = visitor.http.get("/console/login?code=old").text
-    assert re.findall(r"(?:<code>|`)([^<`]*hsmbridge) aws", page) == 3 * [command]
+    assert re.findall(r"<code>([^<]*hsmbridge) aws", page) == 3 * [command]
 
 
 def test_container_shows_a_configuration_for_programs(customer, visitor, monkeypatch):
@@ -194,18 +194,18 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     assert "first-password" not in wrong.text
     content = text(visitor.submit(page, "log-in", role="admin", name="admin", password="first-password"))
     assert "logged in as admin admin" in content
-    assert "No keys yet. Crypto users create keys" in content
+    assert "admin sees no keys. Crypto users create keys" in content
     visitor.submit(page, "create-user", role="crypto-user", name="alice", password="alice-password")
     with session_in(customer.home(cluster), "alice") as session:
         new_aes(session, TOKEN=True, LABEL="<b>pay\u202ements\x07")
     assert "<b>pay\\u202ements\\u0007 AES 256, secret key alice" in visitor.read(page)
     assert "Action" not in visitor.read(page).partition("Can leave the HSM")[2]
-    assert "No key has exactly" in visitor.read(f"{page}?label=ledger")
+    assert "admin sees no key with exactly" in visitor.read(f"{page}?label=ledger")
     owner = visitor.submit(page, "delete-user", role="crypto-user", name="alice")
     assert "owns 1 keys" in text(owner)
     visitor.submit(page, "log-in", role="crypto-user", name="alice", password="alice-password")
     (reference,) = re.findall(r'name="key" value="(\w+)"', visitor.get(page).text)
-    assert "No keys yet" in text(visitor.submit(page, "delete-key", key=reference))
+    assert "alice sees no keys" in text(visitor.submit(page, "delete-key", key=reference))
     assert "not a key reference" in text(visitor.submit(page, "delete-key", key="payments"))
     visitor.submit(page, "log-in", role="admin", name="admin", password="first-password")
     assert "alice is deleted" in text(visitor.submit(page, "delete-user", role="crypto-user", name="alice"))
@@ -347,7 +347,7 @@ def test_page_refreshes_while_a_state_changes(tmp_path):
     def require(*, changing: bool) -> None:
         content = browser.get(page).text
         # A refresh would lose typed input and opened sections.
-        for field in ('name="days"', "<details>", 'id="step"'):
+        for field in ('name="days"', "<details", 'id="step"'):
             assert (field in content) is not changing
         assert ('http-equiv="refresh"' in content) is changing
 

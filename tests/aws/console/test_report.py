@@ -72,7 +72,7 @@ def test_summary_counts_the_findings_under_each_heading(customer, visitor):
     for name in (REFUSED.name, "ecdsa-p1363", "gcm-iv-not-read"):
         record(customer.folder / SERVICE, name)
 
-    summary = visitor.read("/report").partition("Clear report")[0]
+    summary = visitor.read("/report").partition("Clear this report")[0]
 
     assert "This would fail in production. AWS refuses : 2 Data that nobody can decrypt : 1" in summary
 
