@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hmac
+import secrets
 import time
 from collections.abc import Mapping
 from dataclasses import replace
@@ -110,7 +111,10 @@ class Console:
             return _render_page(page, visit, outcome)
 
         visit.session.notices[outcome.address] = outcome.notice
-        return redirect(outcome.address)
+        response = redirect(outcome.address)
+        # On the way back, Chromium shows a page from its memory, with the used form, unless a cookie has changed.
+        _set_cookie(response, f"{_cookie_name(request)}-change", secrets.token_hex(8))
+        return response
 
     def _visit(self, request: Request, fields: Fields) -> Visit | None:
         """Return the request's context; None without a login, or if its access key was revoked."""
@@ -158,8 +162,7 @@ class Console:
         if key is not None:
             self.sessions.end(_cookie_value(request))
             response = redirect(way_back)
-            cookie = self.sessions.begin(key)
-            response.set_cookie(_cookie_name(request), cookie, path=PATH, httponly=True, samesite="strict")
+            _set_cookie(response, _cookie_name(request), self.sessions.begin(key))
             return response
 
         if request.method == "GET" and self._visit(request, fields):
@@ -215,6 +218,10 @@ def cross_site_page(request: Request) -> Response:
 def _cookie_name(request: Request) -> str:
     """Return the cookie's name. It has the port, because browsers share cookies among a host's ports."""
     return f"hsmbridge-{request.url.port or 80}"
+
+
+def _set_cookie(response: Response, name: str, value: str) -> None:
+    response.set_cookie(name, value, path=PATH, httponly=True, samesite="strict")
 
 
 def _cookie_value(request: Request) -> str:

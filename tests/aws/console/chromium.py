@@ -8,5 +8,7 @@ _QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking",
 
 
 def launch_chromium(driver: Playwright) -> Browser:
-    """Start a Chromium without a window."""
-    return driver.chromium.launch(executable_path=find_chromium(), args=_QUIET)
+    """Start a Chromium without a window. Like a user's, it keeps pages in memory for the way back."""
+    return driver.chromium.launch(
+        executable_path=find_chromium(), args=_QUIET, ignore_default_args=["--disable-back-forward-cache"]
+    )

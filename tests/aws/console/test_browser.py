@@ -174,22 +174,24 @@ def new_tab(context: Any, address: str) -> Any:
 
 def click_twice(page: Any, name: str) -> None:
     """Click a button twice. The first answer is held back, so that the second click always meets the same form."""
-    held = []
+    sent = []
 
     def hold_first(route: Any) -> None:
         if route.request.method != "POST":
             route.continue_()
             return
 
-        held.append(route.fetch(max_redirects=0))
-        if len(held) > 1:
-            route.fulfill(response=held[-1])
+        # Count before the fetch: the answers can arrive in any order.
+        sent.append(route)
+        answer = route.fetch(max_redirects=0)
+        if route is not sent[0]:
+            route.fulfill(response=answer)
 
     page.route("**/*", hold_first)
     with page.expect_event("load"):
         page.get_by_role("button", name=name).evaluate(_CLICK_TWICE)
     page.unroute("**/*")
-    assert len(held) == 2
+    assert len(sent) == 2
 
 
 def test_tabs_keep_their_own_regions(served, browser):
@@ -229,10 +231,13 @@ def test_double_click_creates_one_and_going_back_another(served, browser):
     expect(page.get_by_role("status")).to_have_text("You created this key.")
     assert len(kms.list_keys()["Keys"]) == 1
 
+    page.goto(f"{served.url}/console/{region}/kms/create")
+    page.get_by_role("button", name="Create key").click()
+    page.get_by_role("status").wait_for()
     page.go_back()
     page.get_by_role("button", name="Create key").click()
     expect(page.get_by_role("status")).to_have_text("You created this key.")
-    assert len(kms.list_keys()["Keys"]) == 2
+    assert len(kms.list_keys()["Keys"]) == 3
 
 
 def test_deleting_a_user_asks_first_and_touches_no_other_button(container, browser):
