@@ -341,7 +341,7 @@ def test_metrics_are_plotted(customer, visitor):
 def test_page_refreshes_while_a_state_changes(tmp_path):
     customer = Customer(tmp_path, delays=REALISTIC)
     browser = logged_in(customer)
-    cluster = customer.new_cluster()
+    cluster = customer.new_cluster(TagList=[{"Key": "team", "Value": "blue"}])
     page = f"/clusters/{cluster}"
 
     def require(*, changing: bool) -> None:
