@@ -60,12 +60,13 @@ def take_report(page: Page, folder: Path) -> None:
     with Container(folder / "container", "--mode", "FIPS") as server:
         source = folder / "OrderSigner.java"
         source.write_text(PROGRAM)
-        server.elsewhere(shlex.join(["java", "-cp", str(jar_path()), str(source)]))
+        command = shlex.join(["java", "-cp", str(jar_path()), str(source)])
+        server.elsewhere(f"! {command}")  # the strict mode refuses the program
 
         page.goto(server.run("console").strip())
         page.get_by_role("link", name="Report").click()
         page.get_by_text("OrderSigner.java").first.click()
-        save(page, "report.png", 555)
+        save(page, "report.png", 585)
 
 
 def add_clusters(server: Served) -> str:
@@ -106,7 +107,7 @@ def take_cluster(page: Page, home: Path) -> None:
         old_key.get_by_role("button", name="Delete key").click()
         page.get_by_text("is deleted").wait_for()
         page.reload()
-        save(page, "console-keys.png", 850)
+        save(page, "console-keys.png", 890)
 
         page.get_by_role("link", name="Audit log").click()
         page.get_by_text("Only refusals").wait_for()
