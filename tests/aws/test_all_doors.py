@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from aws.console.visitor import logged_in, text
+from aws.console.visitor import logged_in, refusal_in
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement
@@ -64,7 +64,7 @@ class Doors:
 
         def run(do: str, **fields: str) -> str:
             answer = visitor.submit(f"/clusters/{self.place.cluster}/users", do, **fields)
-            return text(answer) if answer.status_code != 200 else ""
+            return refusal_in(answer)
 
         return run
 

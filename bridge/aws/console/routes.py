@@ -5,7 +5,7 @@ from __future__ import annotations
 import hmac
 import secrets
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -75,7 +75,7 @@ class Console:
 
     def routes(self) -> list[Route | Mount]:
         """Return the console's routes, and a redirect to it from the root."""
-        handlers = {
+        handlers: Mapping[str, Callable[[Request, Fields], Response]] = {
             "/": self._start,
             "/login": self._log_in,
             "/logout": self._log_out,

@@ -86,6 +86,12 @@ def denied(account: Account, *actions: str, **elements: Any) -> Visitor:
     return logged_in(account, policy={"Version": "2012-10-17", "Statement": [allow, deny]})
 
 
+def refusal_in(answer: Response) -> str:
+    """Return a page's error message as commands print it, with code in backticks; empty if there is none."""
+    message = answer.text.partition('role="alert">')[2].partition("</p>")[0]
+    return unescape(re.sub("</?code>", "`", message))
+
+
 def text(answer: Response) -> str:
     """Return a page's visible text."""
     body = answer.text.partition("<main")[2]
