@@ -92,9 +92,13 @@ def test_an_unfit_key_is_refused_and_the_old_one_stays(served, tmp_path, name, c
     assert before.get_caller_identity()["Account"] == "111122223333"
 
 
-def test_two_users_cannot_share_a_key(served, tmp_path):
-    (tmp_path / "credentials").write_text(credentials())
+def test_a_key_is_neither_shared_nor_brought_back(served, tmp_path):
+    file = tmp_path / "credentials"
+    file.write_text(credentials(f"EMULATOR{secrets.token_hex(6)}"))
     served.run("add-user", "bob")
-    served.run("set-key", "admin", tmp_path / "credentials")
+    served.run("set-key", "bob", file)
+    assert "The user bob has this key" in served.refused("set-key", "admin", file)
 
-    assert "The user admin has this key" in served.refused("set-key", "bob", tmp_path / "credentials")
+    served.run("remove-key", "bob")
+    for name in ("admin", "bob"):
+        assert "This access key was revoked" in served.refused("set-key", name, file)

@@ -57,6 +57,7 @@ _USER_PREFIX = "AKIA"
 _TEMPORARY_PREFIX = "ASIA"  # prefix of temporary access keys
 _NO_REGION = ""  # users belong to no region
 _TEST = "test"  # the access key for tests, its secret, and its user's name
+_NEW_KEY = "Restart the other emulator, so that it makes a new one."
 _DAY = 24 * 60 * 60
 
 ACCOUNT = re.compile(r"[0-9]{12}", re.ASCII)
@@ -362,8 +363,8 @@ class Identities:
         """Give a user an access key that another emulator has made.
 
         Raises:
-            AwsError: ``ValidationError`` for a key of AWS, or one that is easy to guess; ``EntityAlreadyExists`` if it
-                is another user's.
+            AwsError: ``ValidationError`` for a key of AWS, a revoked one, or one that is easy to guess;
+                ``EntityAlreadyExists`` if it is another user's.
         """
         if key.startswith((_USER_PREFIX, _TEMPORARY_PREFIX)):
             raise AwsError(
@@ -379,7 +380,9 @@ class Identities:
 
         known = self._find_key(key)
         if known and (known["account"], known["user"]) != (account, name):
-            raise AwsError("EntityAlreadyExists", f"The user {known['user']} has this key: run remove-key first.", 409)
+            raise AwsError("EntityAlreadyExists", f"The user {known['user']} has this key. {_NEW_KEY}", 409)
+        if self._records.get(REVOKED_KEY, GLOBAL, key):  # its sessions and logins would work again
+            raise AwsError("ValidationError", f"This access key was revoked. {_NEW_KEY}")
         self._records.put(ACCESS_KEY, GLOBAL, key, AccessKey(account=account, user=name, secret=secret))
 
     def set_policy(self, name: str, account: str, policy: Policy) -> None:

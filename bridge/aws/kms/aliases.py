@@ -68,7 +68,7 @@ class Aliases(KmsKeys):
     def create_alias(self, call: Call) -> None:
         name = call.params["AliasName"]
         _require_customer_alias(name)
-        if name.lower().startswith(_AWS_PREFIX):
+        if name.lower().startswith(_AWS_PREFIX):  # only here: a stored alias/AWS/… must stay deletable
             raise _reserved_name()
         if ":" in name:
             raise invalid_input(f"{name} contains invalid characters for an alias")

@@ -45,7 +45,7 @@ _RETRY_SECONDS = 10.0
 _log = logging.getLogger(__name__)
 
 _IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
-_ARN = re.compile(r"(arn:[^:]+:[^:]+:[^:]*):([^:]*):([^/]+)/(.+)")
+_ARN = re.compile(r"(arn:[^:]+:[^:]+:[^:]*):([^:]+):([^/]+)/(.+)")  # AWS takes any word for an account
 
 _BAD_DATA = {ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE}
 _BAD_INPUT = {ReturnCode.PUBLIC_KEY_INVALID, ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE}
@@ -209,16 +209,14 @@ class KmsBase:
         return key
 
     def begin_use(self, call: Call, key: KmsKey, usage: str, algorithm: str = "") -> None:
-        """Check that a key is usable, with the algorithm if one is given, stop a dry run, and count the use."""
-        self.require_usable(call, key, usage)
-        if algorithm:
-            require_algorithm(key, algorithm)
+        """Check that a key is usable, stop a dry run, and count the use for the quotas."""
+        self.require_usable(call, key, usage, algorithm)
         stop_if_dry_run(call)
         if call.operation != "GetPublicKey":
             count_use(call, key)
 
-    def require_usable(self, call: Call, key: KmsKey, usage: str) -> None:
-        """Check that the state and usage of a key allow the operation.
+    def require_usable(self, call: Call, key: KmsKey, usage: str, algorithm: str = "") -> None:
+        """Check that the state and usage of a key allow the operation, and that it has the algorithm if one is given.
 
         Raises:
             AwsError: ``DisabledException`` or ``KMSInvalidStateException`` for the state,
@@ -239,6 +237,8 @@ class KmsBase:
             raise AwsError("InvalidKeyUsageException", message)
         if call.params.get("Recipient"):
             raise unsupported("hsmbridge does not support enclaves.")
+        if algorithm:
+            require_algorithm(key, algorithm)
 
     def use(self, key: KmsKey, operation: str, *arguments: Any, material: str = "") -> Any:
         """Call a session method with the handle of a key's material (by default the newest) and the arguments.

@@ -14,7 +14,7 @@ from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.errors import invalid_ciphertext, invalid_input, invalid_state, wrong_origin
 from bridge.aws.kms.key_records import backing_key, event_resources, with_event, without
-from bridge.aws.kms.key_specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, generate_pair, require_algorithm
+from bridge.aws.kms.key_specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, generate_pair
 from bridge.aws.kms.model import KEY, KmsKey
 from bridge.engine import MechanismType
 from bridge.engine.keys.material import encode
@@ -33,15 +33,16 @@ class Encryption(KmsBase):
     def encrypt(self, call: Call) -> Record:
         params = call.params
         algorithm = params.get("EncryptionAlgorithm") or SYMMETRIC
-        key = self.find_and_use(call, ENCRYPT, algorithm)
+        key = self.find(call, params["KeyId"], alias=True)
+        self.require_usable(call, key, ENCRYPT, algorithm)
+        _require_encryptable(key, params["Plaintext"], params.get("EncryptionContext"), algorithm)  # in a dry run too
+        self.begin_use(call, key, ENCRYPT)
+
         blob = self._encrypt(call, key, params["Plaintext"], params.get("EncryptionContext"), algorithm)
         return with_event(key, {"CiphertextBlob": blob, "KeyId": key["Arn"], "EncryptionAlgorithm": algorithm})
 
     def _encrypt(self, call: Call, key: KmsKey, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
-        if algorithm in OAEP:
-            _require_oaep_size(key["KeySpec"], algorithm, data)
-        _require_values(context)
-
+        _require_encryptable(key, data, context, algorithm)
         number, parameter = _mechanism(algorithm, context)
         if "XksKeyConfiguration" in key:
             return self._encrypt_external(call, key, data, context)
@@ -159,8 +160,7 @@ class Encryption(KmsBase):
         after = params.get("DestinationEncryptionAlgorithm") or SYMMETRIC
         key, source = self.resolve_ciphertext(call, params.get("SourceKeyId"), before)
         target = self.find(call, params["DestinationKeyId"], alias=True)
-        self.require_usable(call, target, ENCRYPT)
-        require_algorithm(target, after)
+        self.require_usable(call, target, ENCRYPT, after)
 
         plaintext = self._decrypt(call, key, source, params.get("SourceEncryptionContext"), before)
         blob = self._encrypt(call, target, plaintext, params.get("DestinationEncryptionContext"), after)
@@ -216,6 +216,12 @@ class Encryption(KmsBase):
 
     def generate_data_key_pair_without_plaintext(self, call: Call) -> Record:
         return without(self.generate_data_key_pair(call), "PrivateKeyPlaintext")
+
+
+def _require_encryptable(key: KmsKey, data: bytes, context: Context, algorithm: str) -> None:
+    if algorithm in OAEP:
+        _require_oaep_size(key["KeySpec"], algorithm, data)
+    _require_values(context)
 
 
 def _require_oaep_size(spec: str, algorithm: str, data: bytes) -> None:

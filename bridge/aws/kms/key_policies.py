@@ -32,6 +32,7 @@ from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 _DEFAULT = "default"
 _RAM_POLICY = "AWS_RAM"
 _ACCOUNT_ARN = re.compile(r"arn:aws[a-z-]*:iam::([0-9]{12}):root")
+_ROLE_WITHOUT_SESSION = re.compile(r":assumed-role/[^/]+/?$")
 _MALFORMED = "MalformedPolicyDocumentException"
 _malformed = partial(AwsError, _MALFORMED)
 
@@ -74,7 +75,8 @@ def requested_policy(call: Call, key: str = "") -> str:
 
     Raises:
         AwsError: ``LimitExceededException`` if it is too long. ``MalformedPolicyDocumentException`` if it is invalid,
-            names an unknown principal, or would keep the caller from changing it again.
+            names an unknown principal, or would keep the caller from changing it again. ``InvalidArnException`` for a
+            role's session without a name.
     """
     text = call.params.get("Policy")
     if text is None:
@@ -91,10 +93,14 @@ def requested_policy(call: Call, key: str = "") -> str:
         policy = read_policy(text, KEY_POLICY)
     except AwsError as error:
         raise _malformed(error.message) from None
+    # AWS's suite has seen this refusal, although the guide says that such a statement is accepted.
     if not all(map(_has_resource, as_list(policy["Statement"]))):
         raise _malformed('Missing required field Resource. Add "Resource": "*" to each statement.')
 
     for _, name in principals_of(policy):
+        if _ROLE_WITHOUT_SESSION.search(name):
+            message = f"An ARN in the specified key policy is invalid. {name} needs the name of a session at its end."
+            raise AwsError("InvalidArnException", message)
         if not call.principal_exists(name):
             call.findings.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
 

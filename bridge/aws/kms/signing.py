@@ -104,18 +104,23 @@ class Signing(KmsBase):
     def verify_mac(self, call: Call) -> Record:
         return self._verify(call, _MACS)
 
+    def _begin(self, call: Call, usage: str, algorithm: str) -> tuple[KmsKey, _HsmInput]:
+        key = self.find(call, call.params["KeyId"], alias=True)
+        self.require_usable(call, key, usage, algorithm)
+        arguments = _hsm_input(call, key, algorithm)
+        self.begin_use(call, key, usage)  # not earlier, so that a dry run reports a wrong message too
+        return key, arguments
+
     def _sign(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key = self.find_and_use(call, scheme.usage, algorithm)
-        mechanism, data, parameter = _hsm_input(call, key, algorithm)
+        key, (mechanism, data, parameter) = self._begin(call, scheme.usage, algorithm)
 
         output = self.use(key, "sign", mechanism, data, parameter)
         return with_event(key, {"KeyId": key["Arn"], scheme.value_member: output, scheme.algorithm_member: algorithm})
 
     def _verify(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key = self.find_and_use(call, scheme.usage, algorithm)
-        mechanism, data, parameter = _hsm_input(call, key, algorithm)
+        key, (mechanism, data, parameter) = self._begin(call, scheme.usage, algorithm)
 
         try:
             self.use(key, "verify", mechanism, data, call.params[scheme.value_member], parameter)

@@ -12,7 +12,7 @@ from typing import Self
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
-from bridge.locate.config_file import ConfigFile
+from bridge.locate.config_file import NO_ADDRESS, ConfigFile
 from bridge.quoting import for_shell
 from bridge.store.disk.private_files import make_folder, replace_file
 from bridge.system.locks import SideLock
@@ -65,11 +65,14 @@ class ConfigEditor(ConfigFile):
                 f"`hsmbridge configure --cluster-id {for_shell(identifier)} -a ADDRESS`.",
             )
 
-        entry: Entry = {}
+        # The entry of AWS's package is taken over. As the first one, it would fail every program that names no cluster.
+        entry = next(filter(_is_from_package, self.clusters()), None)
+        if entry is None:
+            entry = {}
+            # configure-jce writes this type for every type of HSM.
+            self.content.setdefault("clusters", []).append({"type": "hsm1", "cluster": entry})
         if identifier is not None:
             entry["cluster_id"] = identifier
-        # configure-jce writes this type for every type of HSM.
-        self.content.setdefault("clusters", []).append({"type": "hsm1", "cluster": entry})
         return entry
 
     def remove_cluster(self, identifier: str | None) -> None:
@@ -167,3 +170,7 @@ def _locked(path: Path) -> Iterator[None]:
             with suppress(OSError):  # some network file systems have no locks
                 lock.enter_context(InterProcessLock(path, SideLock))
         yield
+
+
+def _is_from_package(cluster: Entry) -> bool:
+    return "cluster_id" not in cluster and [each.get("hostname") for each in cluster.get("servers", [])] == [NO_ADDRESS]

@@ -39,6 +39,10 @@ def hsms_in_use() -> Mapping[str, str]:
     return {"commands": commands, "java-programs": java, "c-programs": c_programs}
 
 
+def _no_hsm(error: HsmError) -> str:
+    return f"no HSM: {error.message.removesuffix('.')}"  # the sentence around it has the full stop
+
+
 def _local_hsm() -> str:
     try:
         hsm = default_hsm()
@@ -46,7 +50,7 @@ def _local_hsm() -> str:
             return f"the HSM in {hsm.home}, because {hsm.reason}"
         return f"no HSM, because {hsm.reason}"
     except HsmError as error:
-        return f"no HSM: {error.message}"
+        return _no_hsm(error)
 
 
 def _java_endpoint_error(endpoint: str) -> str:
@@ -58,7 +62,7 @@ def _java_endpoint_error(endpoint: str) -> str:
     try:
         ca_data()
     except HsmError as error:
-        return f"no HSM: {error.message.removesuffix('.')}"
+        return _no_hsm(error)
     return ""
 
 
@@ -71,7 +75,7 @@ def _remote_servers(path: Path) -> str:
             return ""
         servers = file.servers(file.find(None) or {})
     except HsmError as error:
-        return f"no HSM: {error.message}"
+        return _no_hsm(error)
 
     if not servers:
         return ""

@@ -1,9 +1,11 @@
 """Invalid KMS requests, beyond those in the facts."""
 
+import json
+
 import pytest
 from botocore.exceptions import ClientError
 
-from aws.kms.calls import refused
+from aws.kms.calls import OWNERS, policy, refused
 from support.aws.account import IAM
 
 INVALID = "ValidationException"
@@ -103,6 +105,14 @@ TRIAL = {"DryRun": True}
         ("describe_key", {"KeyId": f"{IAM}:role/app"}, MISSING, "Invalid arn iam"),
         ("describe_key", {"KeyId": f"{ARN.replace('aws', 'aws-cn')}:{NO_KEY}"}, MISSING, "Invalid arn aws-cn"),
         ("describe_key", {"KeyId": f"arn:aws:kms:eu-central-1:nobody:{NO_KEY}"}, "AccessDeniedException", "User: "),
+        ("describe_key", {"KeyId": f"arn:aws:kms:eu-central-1::{NO_KEY}"}, MISSING, "Invalid arn arn:aws:kms:"),
+        (
+            "create_key",
+            {"Policy": json.dumps(policy(OWNERS | {"Principal": {"AWS": "arn:aws:sts::111122223333:assumed-role/a"}}))},
+            "InvalidArnException",
+            "An ARN in the specified key policy is invalid.",
+        ),
+        ("encrypt", ENCRYPT | TRIAL | EMPTY_VALUE, INVALID, "Invalid EncryptionContext"),
         ("get_key_policy", KEY | {"PolicyName": "mine"}, INVALID, "Invalid policy name"),
         ("create_alias", {"AliasName": "alias/a:b", "TargetKeyId": "KEY"}, INVALID, "alias/a:b contains invalid"),
         ("create_alias", {"AliasName": "alias/AWS/a", "TargetKeyId": "KEY"}, "NotAuthorizedException", "The alias"),

@@ -70,8 +70,9 @@ def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms):
 
 def test_pure_ed25519_signs_no_digest(kms):
     given = {"KeyId": signing_key(kms, "ECC_NIST_EDWARDS25519"), "SigningAlgorithm": "ED25519_SHA_512"}
-    with refused("ValidationException", "Message type DIGEST is incompatible with algorithm ED25519_SHA_512."):
-        kms.sign(MessageType="DIGEST", Message=bytes(64), **given)
+    for is_dry in (False, True):
+        with refused("ValidationException", "Message type DIGEST is incompatible with algorithm ED25519_SHA_512."):
+            kms.sign(MessageType="DIGEST", Message=bytes(64), DryRun=is_dry, **given)
 
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 512])

@@ -126,6 +126,16 @@ def test_another_form_of_unicode_is_named(home_without_hsm, encoding):
     assert f"{path} cannot be read: {UNREAD_UNICODE}" in refusal(run(home_without_hsm, {}, "configure", "-a", "one"))
 
 
+def test_a_new_cluster_takes_the_place_of_the_entry_in_aws_package(home_without_hsm):
+    home_without_hsm.mkdir(exist_ok=True)
+    unconfigured = {"clusters": [{"cluster": {"servers": [server("%%HSM_IP_ADDRESS%%")]}}]}
+    (home_without_hsm / "cloudhsm-jce.cfg").write_text(json.dumps(unconfigured))
+
+    answer(run(home_without_hsm, {}, "configure", "add-cluster", "--cluster-id", "blue", "-a", "one"))
+
+    assert content(home_without_hsm)["clusters"] == [{"cluster": {"cluster_id": "blue", "servers": [server("one")]}}]
+
+
 def test_clusters_are_added_and_removed(home_without_hsm):
     answer(run(home_without_hsm, {}, "configure", "-a", "one"))
     answer(run(home_without_hsm, {}, "configure", "add-cluster", "--cluster-id", "blue", "-a", "two", "three"))
