@@ -327,6 +327,7 @@ def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path):
 def test_console_opens_with_a_printed_link(served):
     with Client(follow_redirects=True) as browser:
         assert "Clusters" in browser.get(served.run("console").strip()).text
+        assert "Clusters" in browser.get(f"{served.url}/console").text
         assert browser.get(f"{served.url}/console/files/console.css").headers["content-type"].startswith("text/css")
         assert browser.get(served.url, headers={"Host": "rebound.example"}).status_code == 403
 

@@ -52,7 +52,7 @@ def test_a_tree_without_servers_fails_as_that_of_aws(new_tree, component, start)
     assert f"configure-{component}' -a ADDRESS`" in message
 
     new_tree.config(component).write_text("{}")
-    assert "Config key hostname has invalid value" in failure(start(new_tree))
+    quoted("Config key hostname has invalid value").assert_in(failure(start(new_tree)))
     new_tree.config(component).unlink()
     assert f"{new_tree.config(component)} is not there" in failure(start(new_tree))
 

@@ -122,7 +122,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
 
 def _add_alias(visit: Visit) -> Done:
     _create_alias(visit, visit.path_params["key"])
-    return Done(f"The key has the alias {visit.field('alias')}.")
+    return Done(f"The key has the alias {visit.field('alias')}.", f"/kms/{visit.path_params['key']}")
 
 
 def _remove_alias(visit: Visit) -> Done:

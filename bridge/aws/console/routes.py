@@ -86,7 +86,7 @@ class Console:
         files = Route("/files/{name}", send_file)
         pages = [Route(path, with_form_fields(handler), methods=["GET", "POST"]) for path, handler in handlers.items()]
         return [
-            Route("/", lambda _: RedirectResponse(f"{PATH}/", 303), methods=["GET"]),
+            *(Route(path, lambda _: RedirectResponse(f"{PATH}/", 303), methods=["GET"]) for path in ("/", PATH)),
             Mount(PATH, routes=[files, *pages]),
         ]
 
@@ -194,8 +194,8 @@ class Console:
 def _outside_the_report(api: Api) -> Api:
     """Return the API for a person, who is no program.
 
-    It refuses the same calls, but counts nothing. It also has its own memory of quotas and of awaited changes, so
-    that a person neither causes a program's finding nor hides one.
+    It counts nothing, and remembers neither rates nor awaited changes beyond one request. So a person neither causes a
+    program's finding nor hides one.
     """
     return replace(api, findings=replace(api.findings, observations=NO_COUNTS))
 
@@ -241,7 +241,7 @@ def _run_form(page: Page, visit: Visit, address: str) -> Outcome:
 
     if done.path:
         return Destination(f"/{visit.region}{done.path}", done.notice)
-    return Destination(address.partition("?")[0], done.notice)
+    return Destination(address, done.notice)
 
 
 def _submitted_form(page: Page, visit: Visit) -> Form:

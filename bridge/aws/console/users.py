@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from typing import Any, NamedTuple
+from urllib.parse import quote, urlencode
 
 from starlette.responses import Response
 
@@ -129,11 +130,11 @@ def _describe_extraction(key: KeyInfo) -> str:
 def _show_key(visit: Visit) -> Mapping[str, Any] | Response:
     """Show a key as ``key list --verbose`` does. The HSM decides which keys and attributes the login sees."""
     cluster = visit.describe()
+    reference = visit.path_params["key"]
     login = visit.login(cluster["ClusterId"])
     if login is None or login.role is None:
-        return redirect(f"/{visit.region}/clusters/{cluster['ClusterId']}/users")
+        return redirect(f"/{visit.region}/clusters/{cluster['ClusterId']}/users?{urlencode({'key': reference})}")
 
-    reference = visit.path_params["key"]
     found = describe_keys(login.hsm, [_handle(reference)])
     if not found:
         raise AwsError("NotFound", f"There is no key {reference} that {login.name} can see.", 404)
@@ -182,7 +183,8 @@ def _log_in(visit: Visit) -> Done:
     if not signature:
         visit.log_out(cluster)
     visit.keep_login(cluster, login._replace(role=role, name=login.hsm.user_name, digest=b""))
-    return Done("")
+    wanted = visit.query.get("key")  # whose page has asked for the login
+    return Done("", f"/clusters/{cluster}/keys/{quote(wanted, safe='')}" if wanted else "")
 
 
 def _signature(visit: Visit) -> bytes | None:

@@ -214,6 +214,20 @@ def test_tabs_keep_their_own_regions(served, browser):
     assert served.client("kms", region="eu-west-3").describe_key(KeyId=key)["KeyMetadata"]["Enabled"]
 
 
+@pytest.mark.parametrize("words", ["Disable key", "Rotate every year"])
+def test_a_second_click_after_the_answer_does_not_undo_the_first(served, browser, words):
+    key = served.client("kms", region="eu-north-1").create_key()["KeyMetadata"]["KeyId"]
+    page = new_tab(browser.new_context(), served.run("console").strip())
+    page.goto(f"{served.url}/console/eu-north-1/kms/{key}")
+    button = page.get_by_role("button", name=words)
+    before = button.bounding_box()
+
+    button.click()
+
+    expect(button).to_be_disabled()
+    assert button.bounding_box()["x"] == before["x"]
+
+
 def test_double_click_creates_one_and_going_back_another(served, browser):
     region = "ca-central-1"  # no other test creates anything here
     page = new_tab(browser.new_context(), served.run("console").strip())

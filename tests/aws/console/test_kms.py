@@ -32,14 +32,18 @@ def test_key_is_created_changed_and_deleted(customer, visitor):
     visitor.submit(page, "add-alias", alias="alias/team/ledger")
     visitor.submit(page, "remove-alias", alias="payments")
     assert [alias["AliasName"] for alias in client.list_aliases(KeyId=key)["Aliases"]] == ["alias/team/ledger"]
-    forms = {"rotate": "Stop rotation", "keep": "Next rotation never", "disable": "Enable key", "enable": "Disable key"}
-    for form, expected in forms.items():
-        assert expected in text(visitor.submit(page, form))
+    for form, unavailable in {
+        "rotate": ["Enable key", "Rotate every year"],
+        "keep": ["Enable key", "Stop rotation"],
+        "disable": ["Disable key"],
+        "enable": ["Enable key", "Stop rotation"],
+    }.items():
+        assert re.findall(" disabled>(.+?)</button>", visitor.submit(page, form).text) == unavailable
     assert "Choose 7 to 30 days" in text(visitor.submit(page, "delete", days="soon"))
     assert "The number of days must be between 7 and 30" in text(visitor.submit(page, "delete", days="5"))
     assert state(client, key) == "Enabled"
     assert "Restore key" in text(visitor.submit(page, "delete", days="7"))
-    assert "Enable key" in text(visitor.submit(page, "restore"))
+    assert " disabled>Disable key" in visitor.submit(page, "restore").text
     visitor.submit(page, "delete", days="7")
     customer.clock.move(7 * DAY)
     assert f"There is no KMS key {key} in {REGION}" in text(visitor.get(page))

@@ -53,3 +53,27 @@ def test_login_moves_to_an_hsm_that_was_added_before_the_old_one_went(customer, 
 
     assert "today" in visitor.read(page)
     assert "is deleted" in text(visitor.submit(page, "delete-key", key=key))
+
+
+def test_new_login_leads_back_to_the_key_and_a_form_keeps_the_filter(customer, visitor):
+    cluster = cluster_with_login(customer, visitor)
+    key = add_key(customer, cluster)
+    users = f"/clusters/{cluster}/users"
+    visitor.submit(users, "log-out")
+
+    asked = visitor.get(f"/clusters/{cluster}/keys/{key}").url
+    answer = visitor.submit(f"{users}?{asked.query.decode()}", "log-in", **ALICE)
+
+    assert answer.url.path.endswith(f"/keys/{key}")
+    deleted = visitor.submit(f"{users}?label=today", "delete-key", key=key)
+    assert deleted.url.query == b"label=today"
+    assert "is deleted" in text(deleted)
+
+
+def test_deleting_one_of_two_hsms_warns_of_the_availability_check(customer, visitor):
+    cluster = customer.active_cluster()
+    warned = []
+    for _ in range(3):
+        warned.append("the key availability check refuses" in visitor.read(f"/clusters/{cluster}"))
+        customer.add_hsm(cluster)
+    assert warned == [False, True, False]

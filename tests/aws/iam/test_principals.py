@@ -56,7 +56,7 @@ def test_existing_principal_is_accepted(kms, key, principal):
     "principal",
     [
         *(f"{IAM}:user/app", f"{IAM}:role/somebody", f"{IAM}:role/app", f"{STS}:role/team/app"),
-        *(f"{STS}:assumed-role/gone/any", f"{STS}:assumed-role/app", "arn:aws:iam::777788889999:user/somebody"),
+        *(f"{STS}:assumed-role/gone/any", "arn:aws:iam::777788889999:user/somebody"),
     ],
 )
 def test_unknown_principal_is_refused(kms, key, principal):

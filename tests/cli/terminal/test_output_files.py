@@ -19,7 +19,7 @@ ONLY_READ = {
     *("--hsm-ca-cert", "--client-cert", "--client-key", "--client-ca", "--certificate", "--key"),
     *("--server-client-cert-file", "--server-client-key-file"),
     *("--client-cert-hsm-tls-file", "--client-key-hsm-tls-file"),
-    *("import file", "aws set-policy file", "cloudhsm_mgmt_util config"),
+    *("import file", "aws set-key file", "aws set-policy file", "cloudhsm_mgmt_util config"),
     *("cluster restore file", "cluster restore --key-file", "cluster mtls register-trust-anchor --path"),
     *("key import pem --path", "key import masked-object --path"),
 }
