@@ -193,8 +193,8 @@ def set_key(name: str, file: Path) -> None:
     Example:
       hsmbridge aws set-key admin ~/.aws/emulator/9297/emulator_credentials
     """
-    key, secret = _read_access_key(file)
     with _profiles() as profiles:
+        key, secret = _read_access_key(file)
         profiles.set_key(name, key, secret)
 
 
