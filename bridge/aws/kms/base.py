@@ -202,18 +202,11 @@ class KmsBase:
             raise invalid_state(f"The custom key store {key['CustomKeyStoreId']} is not connected.")
         return store
 
-    def find_and_use(self, call: Call, usage: str, algorithm: str = "") -> KmsKey:
-        """Find the call's key, also by alias, and call :meth:`begin_use`."""
+    def find_usable(self, call: Call, usage: str, algorithm: str = "") -> KmsKey:
+        """Find the call's key, also by alias, and call :meth:`require_usable`."""
         key = self.find(call, call.params["KeyId"], alias=True)
-        self.begin_use(call, key, usage, algorithm)
-        return key
-
-    def begin_use(self, call: Call, key: KmsKey, usage: str, algorithm: str = "") -> None:
-        """Check that a key is usable, stop a dry run, and count the use for the quotas."""
         self.require_usable(call, key, usage, algorithm)
-        stop_if_dry_run(call)
-        if call.operation != "GetPublicKey":
-            count_use(call, key)
+        return key
 
     def require_usable(self, call: Call, key: KmsKey, usage: str, algorithm: str = "") -> None:
         """Check that the state and usage of a key allow the operation, and that it has the algorithm if one is given.
@@ -313,6 +306,12 @@ def _action_on_key(call: Call, name: str) -> str:
     if name == call.params.get("SourceKeyId"):
         return "kms:ReEncryptFrom"
     return "kms:ReEncryptTo"
+
+
+def begin_use(call: Call, key: KmsKey) -> None:
+    """Stop a dry run, or count the use for the quotas. Call it after all checks, so that a dry run makes them too."""
+    stop_if_dry_run(call)
+    count_use(call, key)
 
 
 def stop_if_dry_run(call: Call) -> None:

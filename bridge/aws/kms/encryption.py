@@ -10,7 +10,7 @@ from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import EVENT, Call
 from bridge.aws.iam.authorization import concealed_denial
-from bridge.aws.kms.base import KmsBase
+from bridge.aws.kms.base import KmsBase, begin_use
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.errors import invalid_ciphertext, invalid_input, invalid_state, wrong_origin
 from bridge.aws.kms.key_records import backing_key, event_resources, with_event, without
@@ -33,16 +33,15 @@ class Encryption(KmsBase):
     def encrypt(self, call: Call) -> Record:
         params = call.params
         algorithm = params.get("EncryptionAlgorithm") or SYMMETRIC
-        key = self.find(call, params["KeyId"], alias=True)
-        self.require_usable(call, key, ENCRYPT, algorithm)
-        _require_encryptable(key, params["Plaintext"], params.get("EncryptionContext"), algorithm)  # in a dry run too
-        self.begin_use(call, key, ENCRYPT)
+        key = self.find_usable(call, ENCRYPT, algorithm)
+        _require_oaep_size(key, algorithm, params["Plaintext"])
+        _require_values(params.get("EncryptionContext"))
+        begin_use(call, key)
 
         blob = self._encrypt(call, key, params["Plaintext"], params.get("EncryptionContext"), algorithm)
         return with_event(key, {"CiphertextBlob": blob, "KeyId": key["Arn"], "EncryptionAlgorithm": algorithm})
 
     def _encrypt(self, call: Call, key: KmsKey, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
-        _require_encryptable(key, data, context, algorithm)
         number, parameter = _mechanism(algorithm, context)
         if "XksKeyConfiguration" in key:
             return self._encrypt_external(call, key, data, context)
@@ -134,7 +133,8 @@ class Encryption(KmsBase):
         raise AwsError("AccessDeniedException", concealed_denial(call, action))
 
     def _decrypt(self, call: Call, key: KmsKey, source: Ciphertext, context: Context, algorithm: str) -> bytes:
-        self.begin_use(call, key, ENCRYPT, algorithm)
+        self.require_usable(call, key, ENCRYPT, algorithm)
+        begin_use(call, key)
 
         number, parameter = _mechanism(algorithm, context)
         try:
@@ -161,8 +161,10 @@ class Encryption(KmsBase):
         key, source = self.resolve_ciphertext(call, params.get("SourceKeyId"), before)
         target = self.find(call, params["DestinationKeyId"], alias=True)
         self.require_usable(call, target, ENCRYPT, after)
+        _require_values(params.get("DestinationEncryptionContext"))
 
         plaintext = self._decrypt(call, key, source, params.get("SourceEncryptionContext"), before)
+        _require_oaep_size(target, after, plaintext)
         blob = self._encrypt(call, target, plaintext, params.get("DestinationEncryptionContext"), after)
 
         result = {
@@ -183,7 +185,10 @@ class Encryption(KmsBase):
         if ("KeySpec" in params) == ("NumberOfBytes" in params):
             raise invalid_input("Please specify either number of bytes or key spec.")
 
-        key = self.find_and_use(call, ENCRYPT, SYMMETRIC)
+        key = self.find_usable(call, ENCRYPT, SYMMETRIC)
+        _require_values(params.get("EncryptionContext"))
+        begin_use(call, key)
+
         plaintext = secrets.token_bytes(params.get("NumberOfBytes") or _DATA_KEY_BYTES[params["KeySpec"]])
         blob = self._encrypt(call, key, plaintext, params.get("EncryptionContext"))
 
@@ -198,7 +203,9 @@ class Encryption(KmsBase):
         key = self.find(call, params["KeyId"], alias=True)
         if "CustomKeyStoreId" in key:
             raise wrong_origin(key)
-        self.begin_use(call, key, ENCRYPT, SYMMETRIC)
+        self.require_usable(call, key, ENCRYPT, SYMMETRIC)
+        _require_values(params.get("EncryptionContext"))
+        begin_use(call, key)
 
         pair = generate_pair(params["KeyPairSpec"])
         private = encode(pair)
@@ -218,13 +225,11 @@ class Encryption(KmsBase):
         return without(self.generate_data_key_pair(call), "PrivateKeyPlaintext")
 
 
-def _require_encryptable(key: KmsKey, data: bytes, context: Context, algorithm: str) -> None:
-    if algorithm in OAEP:
-        _require_oaep_size(key["KeySpec"], algorithm, data)
-    _require_values(context)
+def _require_oaep_size(key: KmsKey, algorithm: str, data: bytes) -> None:
+    if algorithm not in OAEP:
+        return
 
-
-def _require_oaep_size(spec: str, algorithm: str, data: bytes) -> None:
+    spec = key["KeySpec"]
     modulus_bytes = int(spec.removeprefix("RSA_")) // 8
     limit = modulus_bytes - _OAEP_PADDING_BYTES[algorithm]
     if len(data) > limit:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call
-from bridge.aws.kms.base import KmsBase
+from bridge.aws.kms.base import KmsBase, begin_use
 from bridge.aws.kms.errors import invalid_input, unsupported
 from bridge.aws.kms.key_records import backing_key, with_event
 from bridge.aws.kms.key_specs import AGREE, ALGORITHM_FIELDS, ENCAPSULATE, MAC, SIGN, SPECS
@@ -104,23 +104,20 @@ class Signing(KmsBase):
     def verify_mac(self, call: Call) -> Record:
         return self._verify(call, _MACS)
 
-    def _begin(self, call: Call, usage: str, algorithm: str) -> tuple[KmsKey, _HsmInput]:
-        key = self.find(call, call.params["KeyId"], alias=True)
-        self.require_usable(call, key, usage, algorithm)
-        arguments = _hsm_input(call, key, algorithm)
-        self.begin_use(call, key, usage)  # not earlier, so that a dry run reports a wrong message too
-        return key, arguments
-
     def _sign(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key, (mechanism, data, parameter) = self._begin(call, scheme.usage, algorithm)
+        key = self.find_usable(call, scheme.usage, algorithm)
+        mechanism, data, parameter = _hsm_input(call, key, algorithm)
+        begin_use(call, key)
 
         output = self.use(key, "sign", mechanism, data, parameter)
         return with_event(key, {"KeyId": key["Arn"], scheme.value_member: output, scheme.algorithm_member: algorithm})
 
     def _verify(self, call: Call, scheme: _Scheme) -> Record:
         algorithm = call.params[scheme.algorithm_member]
-        key, (mechanism, data, parameter) = self._begin(call, scheme.usage, algorithm)
+        key = self.find_usable(call, scheme.usage, algorithm)
+        mechanism, data, parameter = _hsm_input(call, key, algorithm)
+        begin_use(call, key)
 
         try:
             self.use(key, "verify", mechanism, data, call.params[scheme.value_member], parameter)
@@ -135,7 +132,7 @@ class Signing(KmsBase):
         key = self.find(call, call.params["KeyId"], alias=True)
         if not SPECS[key["KeySpec"]].is_pair:
             raise unsupported("")
-        self.begin_use(call, key, key["KeyUsage"])
+        self.require_usable(call, key, key["KeyUsage"])
 
         public = self.run_in_hsm(key, lambda backing: backing.public_key(backing_key(key)))
         algorithm_field = ALGORITHM_FIELDS[key["KeyUsage"]]
@@ -151,7 +148,9 @@ class Signing(KmsBase):
 
     def derive_shared_secret(self, call: Call) -> Record:
         params = call.params
-        key = self.find_and_use(call, AGREE)
+        key = self.find_usable(call, AGREE)
+        begin_use(call, key)
+
         template = {Attribute.KEY_TYPE: KeyType.GENERIC_SECRET}
         peer = Ecdh(_NO_KDF, b"", params["PublicKey"])
         secret = self.use(key, "derive_value", MechanismType.ECDH1_DERIVE, template, peer)
@@ -165,7 +164,8 @@ class Signing(KmsBase):
         return with_event(key, result)
 
     def encapsulate(self, call: Call) -> Record:
-        key = self.find_and_use(call, ENCAPSULATE)
+        key = self.find_usable(call, ENCAPSULATE)
+        begin_use(call, key)
         output = self.use(key, "encrypt", MechanismType.ML_KEM, b"")
 
         response = _secret_response(call, key, output[:SECRET_BYTES])
@@ -174,9 +174,7 @@ class Signing(KmsBase):
 
     def decapsulate(self, call: Call) -> Record:
         """A wrong ciphertext of the right length returns a different secret, not an error."""
-        key = self.find(call, call.params["KeyId"], alias=True)
-        self.require_usable(call, key, ENCAPSULATE)
-
+        key = self.find_usable(call, ENCAPSULATE)
         blob = call.params["SharedSecretCiphertextBlob"]
         length = _CIPHERTEXT_BYTES[key["KeySpec"]]
         if len(blob) != length:
@@ -186,7 +184,7 @@ class Signing(KmsBase):
                 f"expected {length} bytes, got {len(blob)} bytes.",
             )
 
-        self.begin_use(call, key, ENCAPSULATE)  # not earlier, so that a dry run reports a wrong length too
+        begin_use(call, key)
         secret = self.use(key, "decrypt", MechanismType.ML_KEM, blob)
         return _secret_response(call, key, secret)
 
