@@ -44,7 +44,7 @@ from bridge.engine import HsmError, ReturnCode
 _RETRY_SECONDS = 10.0
 _log = logging.getLogger(__name__)
 
-_IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
+KEY_ID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
 _ARN = re.compile(r"(arn:[^:]+:[^:]+:[^:]*):([^:]+):([^/]+)/(.+)")  # AWS takes any word for an account
 
 _BAD_DATA = {ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE}
@@ -89,7 +89,7 @@ class KmsBase:
             raise invalid_input("Aliases must refer to keys. Not aliases")
         elif kind == "alias":
             raise AwsError("InvalidArnException", "Key Aliases are not supported for this operation.")
-        elif not _IDENTIFIER.fullmatch(identifier):
+        elif not KEY_ID.fullmatch(identifier):
             raise not_found(f"Invalid keyId '{name}'")
 
         key = self.records.get(KEY, place, identifier)

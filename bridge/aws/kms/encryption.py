@@ -10,7 +10,7 @@ from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import EVENT, Call
 from bridge.aws.iam.authorization import concealed_denial
-from bridge.aws.kms.base import KmsBase, begin_use
+from bridge.aws.kms.base import KEY_ID, KmsBase, begin_use
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.errors import invalid_ciphertext, invalid_input, invalid_state, wrong_origin
 from bridge.aws.kms.key_records import backing_key, event_resources, with_event, without
@@ -116,10 +116,15 @@ class Encryption(KmsBase):
         if not _has_material(key, parsed.material):
             raise invalid_ciphertext()
 
-        if name is not None and self.find(call, name, alias=True)["Arn"] != key["Arn"]:
+        if name is not None and not self._is_name_of(call, name, key):
             message = "The key ID in the request does not identify a CMK that can perform this operation."
             raise AwsError("IncorrectKeyException", message)
         return key, parsed
+
+    def _is_name_of(self, call: Call, name: str, key: KmsKey) -> bool:
+        if KEY_ID.fullmatch(name) and name != key["KeyId"]:
+            return False  # AWS does not say whether such a key exists
+        return self.find(call, name, alias=True)["Arn"] == key["Arn"]
 
     def _find_in_other_accounts(self, call: Call, parsed: Ciphertext) -> KmsKey:
         keys = [key for place, _, key in self.records.scan(KEY) if place.region == call.place.region]

@@ -110,7 +110,7 @@ def http(body: bytes, length: int = 0) -> bytes:
 @pytest.mark.parametrize(
     ("answer", "tls", "code", "message"),
     [
-        (None, False, UNREACHABLE, "cannot communicate"),
+        (None, False, UNREACHABLE, "cannot communicate with the external key store proxy. This might be a transient"),
         (http(b'{"plain', 100), True, UNREACHABLE, "cannot communicate"),
         (b"\0\xff garbage\r\n\r\n", True, UNREACHABLE, "cannot communicate"),
         (http(b"\xff<html>"), True, UNREADABLE, "cannot interpret"),

@@ -114,6 +114,7 @@ TRIAL = {"DryRun": True}
         ),
         ("encrypt", ENCRYPT | TRIAL | EMPTY_VALUE, INVALID, "Invalid EncryptionContext"),
         ("generate_data_key", KEY | TRIAL | EMPTY_VALUE | {"NumberOfBytes": 1}, INVALID, "Invalid EncryptionContext"),
+        ("decrypt", {"CiphertextBlob": "BLOB", "KeyId": NO_KEY[4:]}, "IncorrectKeyException", "The key ID in the"),
         ("get_key_policy", KEY | {"PolicyName": "mine"}, INVALID, "Invalid policy name"),
         ("create_alias", {"AliasName": "alias/a:b", "TargetKeyId": "KEY"}, INVALID, "alias/a:b contains invalid"),
         ("create_alias", {"AliasName": "alias/AWS/a", "TargetKeyId": "KEY"}, "NotAuthorizedException", "The alias"),

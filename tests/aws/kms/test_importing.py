@@ -71,7 +71,7 @@ def test_imported_material_is_rotated(region, kms):
     blob = kms.encrypt(KeyId=key, Plaintext=b"old")["CiphertextBlob"]
     with refused("IncorrectKeyMaterialException", f"does not have the expected identifier ({old})."):
         import_material(kms, given, second)
-    with refused("IncorrectKeyMaterialException", "already"):
+    with refused("IncorrectKeyMaterialException", "being imported as NEW_KEY_MATERIAL is already associated with"):
         import_material(kms, given, first, ImportType="NEW_KEY_MATERIAL")
     until = datetime.fromtimestamp(region.clock.now + DAY, UTC)
     details = {"KeyMaterialDescription": "spring", "ExpirationModel": "KEY_MATERIAL_EXPIRES", "ValidTo": until}
