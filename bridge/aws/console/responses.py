@@ -74,7 +74,7 @@ _STATE_STYLES = {
 
 _MAX_FIELDS = 200
 
-_CODE = re.compile(r"`([^`]+)`")
+_CODE = re.compile(r"(?<![^\s(])`([^`]+)`(?![^\s.,:;)])")  # whole words only: a quoted name keeps its backticks
 _BOUNDARY = re.compile(r'boundary="?([^";]{1,70})')
 _NAME = re.compile(rb'content-disposition: *form-data; *name="([^"]*)"', re.IGNORECASE)
 

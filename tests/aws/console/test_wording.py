@@ -139,3 +139,9 @@ def test_each_chart_says_what_it_counts(customer, visitor):
 
     assert len(notes) == page.count("<figure")
     assert notes[0].startswith("Only requests to the cluster&#39;s daemon.")
+
+
+def test_a_refusal_keeps_the_backticks_of_a_typed_name(customer, visitor):
+    key = customer.client("kms").create_key()["KeyMetadata"]["KeyId"]
+    answer = visitor.submit(f"/kms/{key}", "remove-alias", alias="a`b`c")
+    assert "This key no longer has the alias a`b`c." in text(answer)
