@@ -363,7 +363,7 @@ class Identities:
         """Give a user an access key that another emulator has made.
 
         Raises:
-            AwsError: ``ValidationError`` for a key of AWS, a revoked one, or one that is easy to guess;
+            AwsError: ``ValidationError`` for a key of AWS, a revoked one, or one with a short secret;
                 ``EntityAlreadyExists`` if it is another user's.
         """
         if key.startswith((_USER_PREFIX, _TEMPORARY_PREFIX)):
