@@ -100,7 +100,7 @@ def test_report_has_all_places_as_text(customer, visitor, cluster):
 
     answer = visitor.get("/report")
 
-    assert text(answer).count("<img src=x>`a`\\u202e") == 7  # the detail, each place, and the first place again
+    assert text(answer).count("<img src=x>`a`\\u202e") == 8  # each place, and the first one and the detail twice
     assert "<img" not in answer.text
 
 
