@@ -37,6 +37,7 @@ FOR_RELEASE = (
     "tests/benchmarks/test_tasks.py",
     "tests/build/test_gradle.py",
     "tests/cli/commands/test_demo.py",
+    "tests/cli/commands/test_import.py",
     "tests/cli/terminal/test_help_examples.py",
     "tests/client/test_configure.py",
     "tests/client/test_engine.py",
@@ -65,6 +66,9 @@ FOR_RELEASE = (
     "tests/speed/",
     "tests/testing/test_neighbours.py",
     "tests/testing/test_one_process.py",
+    "tests/testing/test_plugin_clients.py",
+    "tests/testing/test_plugin_projects.py",
+    "tests/testing/test_plugin_reruns.py",
 )
 """The files and folders whose slow tests wait for ``.ci/run all``. Their quick and smoke tests stay in the gate.
 
@@ -74,14 +78,26 @@ Fill it from ``--file-times``. tests/build/test_suites.py says which folders mus
 ONCE_IN_THE_GATE = (
     "tests/junit/test_applications.py",
     "tests/junit/test_drills.py",
+    "tests/junit/test_engines.py",
+    "tests/junit/test_extension.py",
+    "tests/junit/test_file.py",
+    "tests/junit/test_keys.py",
     "tests/junit/test_runners.py",
+    "tests/junit/test_shared_file.py",
+    "tests/junit/test_spring.py",
     "tests/junit/trials/",
+    "tests/production/test_stories.py",
     "tests/testing/test_java.py",
     "tests/testing/test_plugin_jvm.py",
+    "tests/tools/test_exit_codes.py",
     "tests/tools/test_kept_login.py",
     "tests/tools/test_other_type.py",
     "tests/tools/test_piped_input.py",
     "tests/tools/test_release_year.py",
+    "tests/tools/test_remedies.py",
+    "tests/tools/test_saved_login.py",
+    "tests/tools/test_shared_keystore.py",
+    "tests/tools/test_strict.py",
 )
 """The slowest of those that run on both JDKs. The gate has them on the default JDK, and the other one waits."""
 
