@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bridge.aws.cloudhsm.delays import DAY
-from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord, RetentionPolicy
+from bridge.aws.cloudhsm.model import BackupRecord, RetentionPolicy
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, Resources, invalid
 from bridge.aws.core.records import Place
 
@@ -26,22 +26,17 @@ def validate_retention(policy: Mapping[str, object]) -> RetentionPolicy:
     return {"Type": "DAYS", "Value": value}
 
 
-def expiry_time(backup: BackupRecord, cluster: ClusterRecord | None) -> float | None:
-    """Return when a backup expires under its cluster's retention policy; None for never."""
-    if backup["NeverExpires"] or cluster is None:
-        return None
-
-    days = int(cluster["BackupRetentionPolicy"]["Value"])
-    return backup["CreateTimestamp"] + days * DAY
-
-
 class BackupRetention(Resources):
     """The steps of a backup over time; :class:`StateTransitions` runs them."""
 
     def expiry(self, place: Place, backup: BackupRecord) -> float | None:
-        """Return the :func:`expiry_time` of a stored backup."""
+        """Return when a backup expires under its cluster's retention policy; None for never."""
         cluster = self.records.get(CLUSTER, place, backup.get("ClusterId", ""))
-        return expiry_time(backup, cluster)
+        if backup["NeverExpires"] or cluster is None:
+            return None
+
+        days = int(cluster["BackupRetentionPolicy"]["Value"])
+        return backup["CreateTimestamp"] + days * DAY
 
     def _backup_create_in_progress(self, place: Place, backup: BackupRecord, _now: float) -> None:
         expiry = self.expiry(place, backup)
