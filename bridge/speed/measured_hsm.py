@@ -47,7 +47,7 @@ class MeasuredHsm(NamedTuple):
 
 @contextmanager
 def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
-    """Create a temporary HSM. With ``keys``, it has the AES keys ``key-0``, ``key-1`` and so on."""
+    """Create a temporary HSM. With ``keys``, it has those of :func:`add_keys`."""
     with scratch_folder("hsmbridge-speed-") as folder:
         home = folder / "hsm"
         user = "speed"
@@ -60,7 +60,7 @@ def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
 
         if keys:
             with logged_in(hsm) as session:
-                _add_keys(session, keys)
+                add_keys(session, keys)
         yield hsm
 
 
@@ -73,7 +73,8 @@ def logged_in(hsm: MeasuredHsm) -> Iterator[Session]:
         yield session
 
 
-def _add_keys(session: Session, count: int) -> None:
+def add_keys(session: Session, count: int) -> None:
+    """Import the persistent AES keys ``key-0``, ``key-1`` and so on."""
     aes: Attributes = {Attribute.KEY_TYPE: KeyType.AES, Attribute.TOKEN: True}
     session.import_keys(
         {**aes, Attribute.VALUE: secrets.token_bytes(32), Attribute.LABEL: f"key-{number}"} for number in range(count)

@@ -13,6 +13,7 @@ from benchmarks import (
     heavy_work,
     kms,
     pkcs11,
+    service,
     slow_inputs,
     twin,
     xks,
@@ -62,6 +63,10 @@ BY_DEFAULT = {
         rate_at_least(0.52, *pkcs11.signing("p256-sign", threads=8)),
         rate_at_least(1.25, *pkcs11.signing("rsa2048-sign")),
         rate_at_least(1.2, *pkcs11.signing("rsa2048-sign", threads=8)),
+    ],
+    "service": [
+        *(Limit(*service.operation(name, way)) for name in service.OPERATIONS for way in service.WAYS),
+        Limit(*service.command("keys")),
     ],
     "client_tree": [
         rate_at_least(0.28, *client_tree.signing("p256-sign")),

@@ -18,12 +18,12 @@ _KINDS = {"p256-sign": "ec", "rsa2048-sign": "rsa"}
 Start = Callable[[Setup], Repeater]
 
 
-def _compile_signer(setup: Setup) -> Path:
-    program = setup.new_folder() / "speed"
+def compiled_program(setup: Setup, source: str) -> Path:
+    program = setup.new_folder() / "program"
     compiler = build.compiler() or ["cc"]
     headers = [f"-I{build.HEADERS}", f"-I{module.PROGRAMS}"]
     run_program(
-        [*compiler, build.STANDARD, "-O2", *headers, PROGRAMS / "speed.c", "-o", program, "-ldl", "-pthread"],
+        [*compiler, build.STANDARD, "-O2", *headers, PROGRAMS / source, "-o", program, "-ldl", "-pthread"],
         os.environ,
     )
     return program
@@ -34,7 +34,7 @@ def built_module(setup: Setup) -> Path:
 
 
 def start_signer(setup: Setup, library: Path, pin: str, environment: Mapping[str, str]) -> Repeater:
-    program = setup.once(_compile_signer)
+    program = setup.once(compiled_program, "speed.c")
     return Repeater(setup, [str(program), "--pin", pin, "--library", str(library)], environment, program.parent)
 
 
