@@ -98,6 +98,8 @@ RULES: Mapping[Attribute, Rule] = {
 SECRET_VALUES = frozenset({Attribute.VALUE, Attribute.PRIVATE_KEY_INFO})
 """Attributes that hold key bytes; they can be given, but never read."""
 
+_BY_NAME = dict(Attribute.__members__)
+
 
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
     """Convert a door's names and untyped values.
@@ -108,9 +110,10 @@ def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
     """
     attributes: dict[Attribute, Value] = {}
     for name, value in named.items():
-        if name not in Attribute.__members__:
+        attribute = _BY_NAME.get(name)
+        if attribute is None:
             raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, f"There is no attribute {name!r}.")
-        attributes[Attribute[name]] = _parse_value(Attribute[name], value)
+        attributes[attribute] = _parse_value(attribute, value)
     return attributes
 
 
@@ -120,7 +123,7 @@ def _parse_value(attribute: Attribute, value: object) -> Value:
         return _parse_template(attribute, value)
 
     if (
-        not isinstance(value, bool | int | str | bytes)
+        not isinstance(value, (int, str, bytes))
         or not isinstance(value, kind)
         or (kind is int and isinstance(value, bool))
     ):

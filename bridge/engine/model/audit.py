@@ -101,8 +101,7 @@ class CommandType(IntEnum):
     CERT_AUTH_CMD = 0x9
 
 
-@dataclass(frozen=True)
-class Event:
+class Event(NamedTuple):
     """An event; handles are 0 for no key.
 
     Attributes:

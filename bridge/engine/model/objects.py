@@ -34,7 +34,7 @@ class HsmObject:
     version: int = 0
 
     def __post_init__(self) -> None:
-        if SECRET_VALUES & self.attributes.keys():
+        if not self.attributes.keys().isdisjoint(SECRET_VALUES):
             raise AssertionError("secret values belong in material")
         object.__setattr__(self, "attributes", MappingProxyType(dict(self.attributes)))
 

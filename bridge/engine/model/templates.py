@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -10,6 +11,8 @@ from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Change, Ori
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, Template, Value, number, template
 from bridge.engine.limits import MAX_LABEL_LENGTH
 from bridge.engine.model.objects import HsmObject
+
+_SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 class Provenance(NamedTuple):
@@ -24,6 +27,11 @@ class Provenance(NamedTuple):
 GENERATED = Provenance(local=True, always_sensitive=True, never_extractable=True)
 UNWRAPPED = Provenance(local=False, always_sensitive=False, never_extractable=False)
 IMPORTED = UNWRAPPED._replace(in_template=True)
+
+_DEFAULTS = {
+    kind: {name: rule.default for name, rule in RULES.items() if rule.default is not None and kind in rule.classes}
+    for kind in ObjectClass
+}
 
 
 def derived_provenance(base: HsmObject) -> Provenance:
@@ -65,11 +73,7 @@ def complete(
             )
         _check_given(attribute, value, object_class, facts)
 
-    attributes = {
-        attribute: rule.default
-        for attribute, rule in RULES.items()
-        if rule.default is not None and object_class in rule.classes
-    }
+    attributes = _DEFAULTS[object_class].copy()
     attributes |= {name: value for name, value in defaults.items() if object_class in RULES[name].classes}
     attributes |= {name: value for name, value in given.items() if name not in SECRET_VALUES}
     attributes |= facts
@@ -178,7 +182,7 @@ def check_label(label: str) -> None:
     Raises:
         HsmError: ``ATTRIBUTE_VALUE_INVALID``.
     """
-    if any("\ud800" <= character <= "\udfff" for character in label):
+    if _SURROGATE.search(label):
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID, "The LABEL holds half a surrogate pair: it is not valid Unicode."
         )

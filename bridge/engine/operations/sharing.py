@@ -82,7 +82,7 @@ def with_access(context: Context, obj: HsmObject, shared_with: Iterable[str], qu
         obj = _with_shares(context, obj, names)
 
     require_key_quorum(quorum, 1 + len(obj.shared_with))
-    return replace(obj, quorum=quorum)
+    return obj if quorum == obj.quorum else replace(obj, quorum=quorum)
 
 
 def _with_shares(context: Context, obj: HsmObject, names: list[str]) -> HsmObject:

@@ -32,6 +32,8 @@ _UPDATE_HEAD = "UPDATE audit_head SET length = ?, reboots = ?, generation = ?, s
 _DELETE_FROM = "DELETE FROM audit WHERE sequence >= ?"
 _INSERT_RECORD = "INSERT INTO audit (sequence, content, link) VALUES (?, ?, ?)"
 
+_to_json = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+
 
 class Head(NamedTuple):
     """The end of the log: number of records and of starts, generation of the last state change, and last link."""
@@ -116,7 +118,7 @@ class AuditLog:
 
 
 def _authenticated_part(head: Head) -> bytes:
-    return b"".join(number.to_bytes(8, "big") for number in (head.length, head.reboots, head.generation))
+    return head.length.to_bytes(8) + head.reboots.to_bytes(8) + head.generation.to_bytes(8)
 
 
 def head_version(connection: Connection) -> dict[bytes, int | None]:
@@ -137,7 +139,7 @@ def encode_event(event: Event, reboots: int) -> bytes:
         "response": int(event.response),
     }
     if event.actor:
-        content["actor"] = [event.actor.role.value, event.actor.name]
+        content["actor"] = [event.actor.role, event.actor.name]
     if event.key:
         content["key"] = event.key
     if event.public_key:
@@ -145,9 +147,9 @@ def encode_event(event: Event, reboots: int) -> bytes:
     if event.by:
         content["by"] = event.by
     if event.user:
-        content["user"] = [event.user.role.value, event.user.name]
+        content["user"] = [event.user.role, event.user.name]
 
-    return json.dumps(content, separators=(",", ":")).encode()
+    return _to_json(content).encode()
 
 
 def decode_record(home: Path, sequence: int, content: bytes) -> Record:

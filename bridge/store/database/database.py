@@ -40,24 +40,16 @@ class Database:
 
     def read_transaction(self) -> AbstractContextManager[sqlite3.Connection]:
         """Begin a transaction that sees one snapshot of the database."""
-        return self._transaction("BEGIN")
+        return self._connection(_begin_reading)
 
-    @contextmanager
-    def write_transaction(self) -> Iterator[sqlite3.Connection]:
+    def write_transaction(self) -> AbstractContextManager[sqlite3.Connection]:
         """Begin a transaction with the write lock; checkpoint first if the log is long.
 
         Raises:
             OSError: if the database and its log are gone.
             sqlite3.Error: if the lock cannot be had, or the commit fails.
         """
-        with self._transaction("BEGIN IMMEDIATE") as connection:
-            earlier_writes = next(self._write_count)
-            if earlier_writes % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
-                self._checkpoint()
-                # Only a transaction that begins after the checkpoint can restart the log.
-                connection.execute("ROLLBACK")
-                connection.execute("BEGIN IMMEDIATE")
-            yield connection
+        return self._connection(self._begin_writing)
 
     def disconnect(self) -> None:
         """Close the idle connections; the next use opens new ones."""
@@ -76,19 +68,14 @@ class Database:
         finally:
             _GATES[-1].leave()
 
-    @contextmanager
-    def _transaction(self, begin: str) -> Iterator[sqlite3.Connection]:
-        with self._borrow() as connection:
-            try:
-                connection.execute(begin)
-                yield connection
-                connection.execute("COMMIT")
-            except BaseException:
-                if connection.in_transaction:
-                    # The first error is more useful, and closing the connection rolls back too.
-                    with suppress(sqlite3.Error):
-                        connection.execute("ROLLBACK")
-                raise
+    def _begin_writing(self, connection: sqlite3.Connection) -> None:
+        connection.execute("BEGIN IMMEDIATE")
+        earlier_writes = next(self._write_count)
+        if earlier_writes % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
+            self._checkpoint()
+            # Only a transaction that begins after the checkpoint can restart the log.
+            connection.execute("ROLLBACK")
+            connection.execute("BEGIN IMMEDIATE")
 
     def _checkpoint(self) -> None:
         """Copy the log into the database, while this thread holds the write lock on another connection.
@@ -98,18 +85,29 @@ class Database:
         is safe.
         """
         # If this fails, as on a full disk, a later transaction tries again.
-        with suppress(sqlite3.Error), self._borrow() as connection:
+        with suppress(sqlite3.Error), self._connection() as connection:
             connection.execute("PRAGMA wal_checkpoint").fetchall()
 
     @contextmanager
-    def _borrow(self) -> Iterator[sqlite3.Connection]:
+    def _connection(self, begin: Callable[[sqlite3.Connection], None] | None = None) -> Iterator[sqlite3.Connection]:
+        """Lend a connection. If ``begin`` starts a transaction, commit it, or roll it back after an error."""
         gate = _GATES[-1]
         gate.enter()
 
         connection = None
         try:
             connection = self._acquire()
+            if begin is not None:
+                begin(connection)
             yield connection
+            if begin is not None:
+                connection.execute("COMMIT")
+        except BaseException:
+            if connection is not None and connection.in_transaction:
+                # The first error is more useful, and closing the connection rolls back too.
+                with suppress(sqlite3.Error):
+                    connection.execute("ROLLBACK")
+            raise
         finally:
             # In a fork, both belong to the parent.
             if gate is _GATES[-1]:
@@ -157,19 +155,24 @@ class Database:
         self._in_use = set()
 
 
+def _begin_reading(connection: sqlite3.Connection) -> None:
+    connection.execute("BEGIN")
+
+
 class _ForkGate:
     """Keeps transactions and forks apart: SQLite in a fork would believe that it holds the transaction's lock."""
 
     def __init__(self) -> None:
         self._fork = threading.Lock()
-        self._condition = threading.Condition()
+        self._lock = threading.RLock()
+        self._condition = threading.Condition(self._lock)
         self._inside: Counter[int] = Counter()
         self._closed = False
 
     def enter(self) -> None:
         """Begin a transaction; a thread that is in one may begin another even while a fork waits."""
         thread = threading.get_ident()
-        with self._condition:
+        with self._lock:
             while self._closed and not self._inside[thread]:
                 self._condition.wait()
             self._inside[thread] += 1
@@ -177,18 +180,19 @@ class _ForkGate:
     def leave(self) -> None:
         """End a transaction."""
         thread = threading.get_ident()
-        with self._condition:
+        with self._lock:
             self._inside[thread] -= 1
             if not self._inside[thread]:
                 # The garbage collector may close another database here, which enters the gate in this thread too.
                 self._inside.pop(thread, None)
-                self._condition.notify_all()
+                if self._closed:
+                    self._condition.notify_all()
 
     def close(self) -> None:
         """Block new transactions and other forks, and wait for the transactions of other threads."""
         self._fork.acquire()
         own = {threading.get_ident()}
-        with self._condition:
+        with self._lock:
             self._closed = True
             self._condition.wait_for(lambda: not self._inside.keys() - own, _FORK_WAIT_SECONDS)
             # The garbage collector may close a database in this thread before the fork.
@@ -197,7 +201,7 @@ class _ForkGate:
     def open(self) -> None:
         """Allow transactions again."""
         self.leave()
-        with self._condition:
+        with self._lock:
             self._closed = False
             self._condition.notify_all()
         self._fork.release()

@@ -15,7 +15,7 @@ from bridge.system.path_checks import exists
 DATABASE = RULES["file.database"]
 
 _WAIT_SECONDS = 30
-_MAX_LOG_PAGES = 1000  # SQLite's own threshold for a checkpoint
+_MAX_LOG_BYTES = 1000 * 4096  # SQLite's own threshold for a checkpoint, with its own size of pages
 _SYNCHRONOUS_FULL = 2
 
 # The header of the write-ahead log, and that of each page in it: their sizes in bytes, and their fields.
@@ -26,6 +26,8 @@ _PAGE_HEADER = 24
 _PAGE_SALT = slice(8, 16)
 
 _PRAGMAS = (
+    # Only a new database takes it. Each audit record writes two whole pages, which a checkpoint must flush to the disk.
+    "PRAGMA page_size = 1024",
     "PRAGMA journal_mode = WAL",
     "PRAGMA wal_autocheckpoint = 0",  # Database makes the checkpoints
     "PRAGMA fullfsync = ON",  # on macOS too
@@ -128,6 +130,7 @@ def has_long_log(path: Path) -> bool:
     with file.open("rb", buffering=0) as log:
         header = log.read(_LOG_HEADER)
         page_size = int.from_bytes(header[_LOG_PAGE_SIZE])
-        log.seek(_LOG_HEADER + (_MAX_LOG_PAGES - 1) * (_PAGE_HEADER + page_size))
+        frame = _PAGE_HEADER + page_size
+        log.seek(_LOG_HEADER + _MAX_LOG_BYTES // frame * frame)
         page = log.read(_PAGE_HEADER)
     return len(page) == _PAGE_HEADER and page[_PAGE_SALT] == header[_LOG_SALT]

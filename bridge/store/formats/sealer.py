@@ -7,16 +7,15 @@ from its limits (NIST SP 800-38D, section 8.3).
 
 from __future__ import annotations
 
-import hashlib
-import hmac
 import secrets
 
 from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.hmac import HMAC
 
 _NONCE = 12
+_FIRST_BLOCK = b"\x01"  # HKDF-Expand gives 32 bytes with one HMAC, of its info and this number
 
 
 class SealBroken(Exception):
@@ -27,10 +26,10 @@ class Sealer:
     """Seals and opens the records of one HSM, with the master key (32 bytes) and its identifier (16 bytes)."""
 
     def __init__(self, master_key: bytes, home_id: bytes) -> None:
-        self._master = master_key
+        self._master = HMAC(master_key, SHA256())
         self.home_id = home_id
-        self._ledger_key = self.derive(b"ledger entries")
-        self._chain_key = self.derive(b"audit chain")
+        self._ledger = HMAC(self.derive(b"ledger entries"), SHA256())
+        self._chain = HMAC(self.derive(b"audit chain"), SHA256())
 
     def seal(self, name: bytes, generation: int, readable: bytes, secret: bytes) -> bytes:
         """Encrypt the secret part and authenticate the rest; return nonce (12 bytes), ciphertext and tag."""
@@ -52,12 +51,11 @@ class Sealer:
 
     def entry(self, name: bytes, generation: int) -> int:
         """Return the ledger's number for one version of a record."""
-        digest = hmac.digest(self._ledger_key, generation.to_bytes(8, "big") + name, hashlib.sha256)
-        return int.from_bytes(digest, "big")
+        return int.from_bytes(_mac(self._ledger, generation.to_bytes(8, "big") + name), "big")
 
     def link(self, previous: bytes, sequence: int, content: bytes) -> bytes:
         """Return a record's link in the audit log's chain (32 bytes)."""
-        return hmac.digest(self._chain_key, previous + sequence.to_bytes(8, "big") + content, hashlib.sha256)
+        return _mac(self._chain, previous + sequence.to_bytes(8, "big") + content)
 
     def _context(self, name: bytes, generation: int, readable: bytes) -> tuple[bytes, bytes]:
         """Return the key and the associated data for one version of a record."""
@@ -66,4 +64,11 @@ class Sealer:
 
     def derive(self, info: bytes) -> bytes:
         """Derive a key (32 bytes) for a purpose from the master key; it does not depend on the passphrase."""
-        return HKDFExpand(hashes.SHA256(), 32, b"hsmbridge " + info).derive(self._master)
+        return _mac(self._master, b"hsmbridge " + info + _FIRST_BLOCK)
+
+
+def _mac(keyed: HMAC, data: bytes) -> bytes:
+    """Compute an HMAC with a copy of a context, which takes a third of the time that a new one does."""
+    mac = keyed.copy()
+    mac.update(data)
+    return mac.finalize()
