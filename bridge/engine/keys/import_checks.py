@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-import hashlib
+import math
 import re
+import secrets
 from typing import cast
 
-from cryptography.exceptions import InternalError, UnsupportedAlgorithm
-from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPrivateNumbers, RSAPublicKey
+from cryptography.exceptions import InternalError, InvalidSignature, UnsupportedAlgorithm
+from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
+from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPublicKey
+from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.der import encode_identifier
@@ -42,11 +45,7 @@ _PKCS8 = re.compile(rb"\x30%b\x02%b.\x30" % (_LENGTH, _LENGTH), re.DOTALL)
 _X509 = re.compile(rb"\x30%b\x30" % _LENGTH, re.DOTALL)
 """The start of a SubjectPublicKeyInfo."""
 
-_MAX_TESTED_KEYS = 1024
 _EXPLICIT_CURVE = "that the key spells out"  # stands for a curve's name in a message
-
-_tested_keys: set[bytes] = set()
-"""SHA-256 of RSA keys whose primes were tested: programs import a software key again for each use."""
 
 _MALFORMED = (ValueError, UnsupportedAlgorithm, InternalError)
 """The errors of ``cryptography`` for a malformed key; the last is for an Ed448 key of a wrong length."""
@@ -96,38 +95,38 @@ def _refuse_by_library_text(message: str) -> None:
 
 
 def _parse_private(der: bytes) -> object:
-    """Parse and check a private key; an RSA key's size comes first, because testing huge primes takes minutes."""
+    """Parse and check a private key; an RSA key's size comes first, because signing with a huge one takes long."""
     key = load_private_key(der)
-    if not isinstance(key, RSAPrivateKey):
-        return key
-
-    _check_size(key)
-    digest = hashlib.sha256(der).digest()
-    if digest not in _tested_keys:
-        _check_rsa(key.private_numbers())
-        if len(_tested_keys) >= _MAX_TESTED_KEYS:
-            _tested_keys.clear()
-        _tested_keys.add(digest)
+    if isinstance(key, RSAPrivateKey):
+        _check_size(key)
+        _check_rsa(key)
     return key
 
 
-def _check_rsa(numbers: RSAPrivateNumbers) -> None:
-    """Raise ValueError unless the numbers are one valid RSA key.
+def _check_rsa(key: RSAPrivateKey) -> None:
+    """Raise ValueError unless the numbers are one RSA key that works.
 
-    ``cryptography`` can check this too, but blocks all other threads, for a second with 4096 bits.
+    Testing the primes would take ten times as long. A signature of random data is a Fermat test of both factors, which
+    a composite one passes only if it was crafted for that.
     """
-    # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
-    from Cryptodome.PublicKey import RSA
-
+    numbers = key.private_numbers()
     n = numbers.public_numbers.n
     e = numbers.public_numbers.e
     d = numbers.d
     p = numbers.p
     q = numbers.q
-    RSA.construct((n, e, d, p, q))
 
+    # First, because OpenSSL must not compute with numbers that do not belong together.
+    if min(p, q) <= 1 or p * q != n or not 1 < e < n or not 1 < d < n or e * d % math.lcm(p - 1, q - 1) != 1:
+        raise ValueError("The numbers are not those of one key.")
     if numbers.dmp1 != d % (p - 1) or numbers.dmq1 != d % (q - 1) or numbers.iqmp * q % p != 1:
         raise ValueError("The CRT numbers are wrong.")
+
+    data = secrets.token_bytes(SHA256.digest_size)
+    try:
+        key.public_key().verify(key.sign(data, PKCS1v15(), SHA256()), data, PKCS1v15(), SHA256())
+    except InvalidSignature:
+        raise ValueError("A factor of the modulus is not prime.") from None
 
 
 def import_public(der: bytes) -> PublicKey:

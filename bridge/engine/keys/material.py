@@ -45,7 +45,7 @@ def load(object_class: ObjectClass, material: bytes) -> Key:
         return material
     if object_class is ObjectClass.PUBLIC_KEY:
         return cast("PublicKey", load_der_public_key(material))
-    # The primes were checked at import, and the seal when it was read: checking again costs 30 ms a key.
+    # The key was checked at import, and the seal when it was read: checking again costs 30 ms a key.
     return cast("PrivateKey", load_der_private_key(material, None, unsafe_skip_rsa_key_validation=True))
 
 

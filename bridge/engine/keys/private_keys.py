@@ -74,7 +74,7 @@ class UnsupportedCurve(UnsupportedAlgorithm):
 def load_private_key(der: bytes) -> PrivateKeyTypes:
     """Parse an unencrypted PKCS#8, SEC 1 or PKCS#1 key.
 
-    The slow test of an RSA key's numbers is left to the import.
+    The test of an RSA key's numbers is left to the import.
 
     Raises:
         UnusableKey: if parts of the key are missing or do not agree.
