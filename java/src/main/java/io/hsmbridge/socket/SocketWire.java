@@ -12,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -22,12 +23,17 @@ final class SocketWire implements Wire {
 
   private static final Consumer<SelectionKey> IGNORE_KEY = key -> {};
 
+  /** The number of threads that wait for an answer. */
+  private static final AtomicInteger WAITING = new AtomicInteger();
+
   private final SocketChannel channel;
+  private final Poller poller;
   private final Selector selector;
   private final SelectionKey key;
 
   private SocketWire(SocketChannel channel, Selector selector) throws IOException {
     this.channel = channel;
+    this.poller = new Poller(channel);
     this.selector = selector;
     channel.configureBlocking(false);
     this.key = channel.register(selector, 0);
@@ -71,13 +77,19 @@ final class SocketWire implements Wire {
 
   @Override
   public void read(ByteBuffer buffer, long deadline) throws IOException {
-    int count;
-    do {
-      await(SelectionKey.OP_READ, deadline);
-      count = channel.read(buffer);
-    } while (count == 0);
-    if (count < 0) {
-      throw new EOFException("the daemon closed the connection");
+    // Several threads that poll would take the daemon's processor.
+    boolean isAlone = WAITING.incrementAndGet() == 1;
+    try {
+      int count = isAlone ? poller.read(buffer) : 0;
+      while (count == 0) {
+        await(SelectionKey.OP_READ, deadline);
+        count = channel.read(buffer);
+      }
+      if (count < 0) {
+        throw new EOFException("the daemon closed the connection");
+      }
+    } finally {
+      WAITING.decrementAndGet();
     }
   }
 
