@@ -1,4 +1,4 @@
-"""What this installation of hsmbridge lacks, and how to get it."""
+"""Where this installation of hsmbridge has its jars, what it lacks, and how to get that."""
 
 from __future__ import annotations
 
@@ -11,8 +11,38 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.manual import link
 from bridge.runtime import runtime_folder
 from bridge.system import IS_UNIX
-from bridge.system.path_checks import exists
+from bridge.system.path_checks import exists, is_file
 from bridge.system.shells import SHELL
+
+_JAR = Path(__file__).with_name("jvm") / "hsmbridge.jar"
+
+
+def jar_path() -> Path:
+    """Return the path of the provider's jar.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it was not built.
+    """
+    return _built(_JAR, "The provider's jar")
+
+
+def probe_path() -> Path:
+    """Return the path of the probe's jar.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it was not built.
+    """
+    return _built(_JAR.with_name("hsmbridge-probe.jar"), "The probe")
+
+
+def _built(jar: Path, title: str) -> Path:
+    if not is_file(jar):
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"{title} is missing at {jar}: in a clone of hsmbridge, run `make`, "
+            "or `pip install .` if you installed it that way. Both need a JDK.",
+        )
+    return jar
 
 
 def command_to_add(extra: str) -> str:

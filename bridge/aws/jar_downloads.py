@@ -10,6 +10,7 @@ from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
 from starlette.types import ASGIApp
 
+from bridge.installation import jar_path
 from bridge.system.path_checks import is_dir
 
 MAVEN = Path("/usr/share/hsmbridge/maven")  # the Containerfile puts the repository there
@@ -26,6 +27,4 @@ def routes() -> list[Route | Mount]:
 
 
 def _jar(_: Request) -> Response:
-    from bridge.jvm import jar_path  # imports JPype, which the server does not otherwise need
-
     return FileResponse(jar_path(), media_type="application/java-archive")

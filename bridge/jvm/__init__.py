@@ -6,8 +6,9 @@
 'CloudHSM'
 """
 
+from bridge.installation import jar_path, probe_path
 from bridge.jvm import values  # noqa: F401 (at import, since a program can fill a map before it starts the provider)
-from bridge.jvm.host import jar_path, probe_path, start, stop
+from bridge.jvm.host import start, stop
 from bridge.jvm.jdk import NoJdk, find_jdk
 from bridge.jvm.tools import run_jarsigner, run_java, run_keytool
 

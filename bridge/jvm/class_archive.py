@@ -18,7 +18,8 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.jvm.host import jar_path, jpype_jar, release_options
+from bridge.installation import jar_path
+from bridge.jvm.host import jpype_jar, release_options
 from bridge.jvm.jdk import library, native_encoding, program, readable_locale, release
 from bridge.locate.cache import private_cache
 from bridge.runtime import own_command

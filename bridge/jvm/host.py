@@ -14,6 +14,7 @@ import jpype
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.contract.release import PROTOCOL, mismatch
 from bridge.engine import HsmError, ReturnCode
+from bridge.installation import jar_path
 from bridge.jvm.class_path import extend_class_path
 from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.java_options import expand_class_path
@@ -21,40 +22,9 @@ from bridge.jvm.jdk import find_jdk, library, native_encoding, readable_locale, 
 from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, jpype_loader, refuse_lost_jvm
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import default_home
-from bridge.system.path_checks import is_file
-
-_JAR = Path(__file__).with_name("hsmbridge.jar")
 
 Address = tuple[str] | tuple[str, int]
 """The path of a daemon's socket, or its host and port."""
-
-
-def jar_path() -> Path:
-    """Return the path of the provider's jar.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it was not built.
-    """
-    return _built(_JAR, "The provider's jar")
-
-
-def probe_path() -> Path:
-    """Return the path of the probe's jar.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it was not built.
-    """
-    return _built(_JAR.with_name("hsmbridge-probe.jar"), "The probe")
-
-
-def _built(jar: Path, title: str) -> Path:
-    if not is_file(jar):
-        raise HsmError(
-            ReturnCode.FUNCTION_FAILED,
-            f"{title} is missing at {jar}: in a clone of hsmbridge, run `make`, "
-            "or `pip install .` if you installed it that way. Both need a JDK.",
-        )
-    return jar
 
 
 def start(

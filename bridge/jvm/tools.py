@@ -15,8 +15,9 @@ import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
+from bridge.installation import jar_path
 from bridge.jvm.class_archive import ClassArchive, archive_for
-from bridge.jvm.host import Address, jar_path, register, start_jvm
+from bridge.jvm.host import Address, register, start_jvm
 from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.jdk import NoJdk, find_jdk, program, release
 from bridge.jvm.launcher import call_main, load_main, show

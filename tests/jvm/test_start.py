@@ -24,7 +24,7 @@ def start(**arguments):
     ("program", "expected"),
     [
         ("start(home='nowhere')", "TOKEN_NOT_PRESENT There is no HSM in "),
-        ("bridge.jvm.host._JAR /= 'missing'; start()", "FUNCTION_FAILED The provider's jar is missing at "),
+        ("bridge.installation._JAR /= 'missing'; start()", "FUNCTION_FAILED The provider's jar is missing at "),
         ("bridge.jvm.jdk._homes = list; start()", "NoJdk No JDK 17 or newer was found: set JAVA_HOME"),
     ],
 )

@@ -210,7 +210,7 @@ def jar(out: Path | None, probe: bool) -> None:
       hsmbridge jar --probe --out .
     """
     from bridge.cli.terminal.files import write
-    from bridge.jvm import jar_path, probe_path
+    from bridge.installation import jar_path, probe_path
 
     file = probe_path() if probe else jar_path()
     if out is None:
