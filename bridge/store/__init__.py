@@ -1,5 +1,14 @@
 """One HSM on disk: a home folder with sealed keys and users in SQLite."""
 
+# These need the whole engine, which commands that only look at a home's files can do without.
+__lazy_modules__ = [
+    "bridge.store.home.audit_reader",
+    "bridge.store.home.creation",
+    "bridge.store.home.opening",
+    "bridge.store.home.presence",
+    "bridge.store.home.summary",
+]
+
 from bridge.store.disk.layout import (
     Passphrase,
     default_home,

@@ -97,18 +97,21 @@ def serve(
       hsmbridge serve --foreground
       hsmbridge serve --stop
     """
-    from bridge.cli.session.prompts import ask_passphrase
-    from bridge.server import control, daemon_startup, home_lock
-    from bridge.server.daemon import Service
-    from bridge.server.daemon_log import start_log
-    from bridge.server.timeouts import IDLE_SECONDS, Timeouts
-    from bridge.store import require_home
+    from bridge.server import control
 
     home = daemon_home()
     if stop:
         if not control.stop(home):
             click.echo(f"hsmbridge: No daemon serves {printable(home)}.", err=True)
         return
+
+    # These load the engine, which stopping does not need.
+    from bridge.cli.session.prompts import ask_passphrase
+    from bridge.server import daemon_startup, home_lock
+    from bridge.server.daemon import Service
+    from bridge.server.daemon_log import start_log
+    from bridge.server.timeouts import IDLE_SECONDS, Timeouts
+    from bridge.store import require_home
 
     if on_demand and not foreground:
         # The program that starts it shows no warnings, such as that others could read the home.

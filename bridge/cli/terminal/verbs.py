@@ -9,6 +9,7 @@ from typing import Any, NamedTuple, override
 import click
 
 from bridge.cli.terminal.help import HelpGroup
+from bridge.cli.terminal.loading import loading_modules
 
 
 class Verb(NamedTuple):
@@ -116,7 +117,8 @@ class Verbs(HelpGroup):
             return None
 
         module, _, name = self._verbs[cmd_name].location.partition(":")
-        command: click.Command = getattr(importlib.import_module(f"bridge.cli.{module}"), name)
+        with loading_modules():
+            command: click.Command = getattr(importlib.import_module(f"bridge.cli.{module}"), name)
         return command
 
     @override

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sqlite3
 from pathlib import Path
+from urllib.parse import quote
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
@@ -45,7 +46,8 @@ def connect(path: Path) -> sqlite3.Connection:
         sqlite3.Error: if the file cannot be opened.
         HsmError: ``TOKEN_WRITE_PROTECTED`` if it is read-only, and only a writer can recover its last changes.
     """
-    uri = path.absolute().as_uri()
+    # Not Path.as_uri, which imports an HTTP client: that took a tenth of a command's time.
+    uri = f"file:{quote(os.fsencode(path.absolute()), safe='')}"
     if is_read_only(path):
         return _connect(f"{uri}?{_reading_mode(path)}")
 

@@ -15,7 +15,7 @@ from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS
 from bridge.cli.terminal.verbs import VERBS
 from bridge.engine.mechanisms.gcm import GCM_WRAP_TAG_BITS
 from cli.terminal.commands import ALL
-from support.cli.command import ADMIN, ALICE, answer, run
+from support.cli.command import ADMIN, ALICE, answer, clean_environment, run
 
 
 @pytest.mark.parametrize("command", ALL, ids=" ".join)
@@ -100,6 +100,28 @@ def test_help_loads_neither_the_engine_nor_jpype(monkeypatch):
 
 
 @pytest.mark.parametrize(
+    ("line", "unneeded"),
+    [
+        ("keys", "jpype urllib.request ssl"),
+        ("jar", "jpype"),
+        ("serve --stop", "bridge.server.daemon"),
+        *(
+            (line, "bridge.engine.session cryptography")
+            for line in ("jar", "serve --stop")
+            if sys.version_info >= (3, 15)  # it has lazy imports
+        ),
+    ],
+)
+def test_a_command_imports_only_what_it_needs(home, line, unneeded):
+    command = [sys.executable, "-X", "importtime", "-m", "bridge.cli", *line.split()]
+    result = subprocess.run(command, env=clean_environment(home, ALICE), capture_output=True, text=True, check=True)
+
+    imported = {each.rpartition("|")[2].strip() for each in result.stderr.splitlines()}
+    assert "click" in imported
+    assert imported & set(unneeded.split()) == set()
+
+
+@pytest.mark.parametrize(
     ("arguments", "nearest"),
     [(["kays"], "'keys'"), (["key", "lst"], "'list'"), (["key", "wrap", "aes-gmc"], "'aes-gcm'")],
 )
@@ -130,7 +152,7 @@ def test_bug_is_not_hidden_as_a_refusal(tmp_path, monkeypatch):
     def broken() -> Path:
         raise ZeroDivisionError("a fault")
 
-    monkeypatch.setattr("bridge.jvm.jar_path", broken)
+    monkeypatch.setattr("bridge.installation.jar_path", broken)
     with pytest.raises(ZeroDivisionError):
         run(tmp_path, {}, "jar")
 
