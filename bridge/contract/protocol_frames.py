@@ -90,7 +90,9 @@ def encode_success(number: int, result: object) -> bytes:
     Raises:
         HsmError: ``DATA_LEN_RANGE`` if the result does not fit.
     """
-    body: bytes = msgpack.Packer(buf_size=1024).pack((number, 0, result))
+    packer = msgpack.Packer(buf_size=1024, autoreset=False)
+    packer.pack((number, 0, result))
+    body: memoryview = packer.getbuffer()  # not a copy, which takes as long as AES-CTR
     if len(body) > MAX_FRAME:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,

@@ -138,7 +138,6 @@ class Ciphering:
         if not self._limit or length <= self._limit:
             return
 
-        work = Work("encrypt" if self.encrypts else "decrypt", self._key, fingerprint(data))
         if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
             error = HsmError(
                 self._range_code,
@@ -147,14 +146,17 @@ class Ciphering:
                 finding="too-much-data",
                 detail="AES-GCM",
             )
-            record_if_finding(self._session, error, work)
+            record_if_finding(self._session, error, self._work_on(data))
             raise error
 
         if self._mechanism in _WITH_PUBLISHED_LIMIT:
             why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: send them in parts."
-            self._refuse_size(work, self._mechanism.name, self._range_code, why)
+            self._refuse_size(self._work_on(data), self._mechanism.name, self._range_code, why)
         else:
             self._session.record_finding("unlisted-size", self._mechanism.name)
+
+    def _work_on(self, data: bytes) -> Work:
+        return Work("encrypt" if self.encrypts else "decrypt", self._key, fingerprint(data))
 
     def ready_bytes(self, length: int) -> int:
         """Return the number of bytes that can be processed, given ``length`` more."""

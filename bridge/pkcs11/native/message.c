@@ -32,10 +32,8 @@ enum {
 };
 
 void wipe(void *bytes, size_t length) {
-    volatile uint8_t *at = bytes; /* so that the compiler does not leave it out */
-    while (length--) {
-        *at++ = 0;
-    }
+    static void *(*const volatile set)(void *, int, size_t) = memset; /* so that the compiler does not leave it out */
+    set(bytes, 0, length);
 }
 
 void discard(Writer *writer) {

@@ -95,6 +95,17 @@ public final class MessageReader {
     return value(byte[].class, "bytes", 2);
   }
 
+  /** Returns the bytes with which the message ends, without a copy. */
+  public ByteBuffer lastBytes() throws IOException {
+    int type = unsignedByte();
+    if (type < 0xC4 || type > 0xC6) {
+      throw unexpected(type, "bytes");
+    }
+    ByteBuffer bytes = slice(unsigned(1 << type - 0xC4));
+    end();
+    return bytes;
+  }
+
   public String text() throws IOException {
     return value(String.class, "a text", 2);
   }
@@ -153,11 +164,15 @@ public final class MessageReader {
     return bytes;
   }
 
+  private ByteBuffer slice(long length) throws IOException {
+    ByteBuffer slice = buffer.slice(buffer.position(), checkedCount(length, 1));
+    buffer.position(buffer.position() + slice.remaining());
+    return slice;
+  }
+
   private String text(long length) throws IOException {
-    ByteBuffer encoded = buffer.slice(buffer.position(), checkedCount(length, 1));
-    buffer.position(buffer.position() + encoded.remaining());
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(encoded).toString();
+      return StandardCharsets.UTF_8.newDecoder().decode(slice(length)).toString();
     } catch (CharacterCodingException e) {
       throw malformed("has a text that is not UTF-8");
     }

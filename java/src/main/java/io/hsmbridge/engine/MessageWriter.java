@@ -72,6 +72,11 @@ public final class MessageWriter {
     requestLength = 0;
   }
 
+  /** Overwrites a large array. {@code Arrays.fill} is slow until the JVM has compiled it. */
+  public static void wipe(byte[] bytes) {
+    wipe(ByteBuffer.wrap(bytes), 0, bytes.length);
+  }
+
   /** Overwrites a part of a buffer. */
   public static void wipe(ByteBuffer buffer, int start, int length) {
     for (int done = 0; done < length; done += ZEROS.length) {

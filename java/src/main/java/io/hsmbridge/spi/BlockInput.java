@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.engine.MessageWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -78,10 +79,12 @@ final class BlockInput implements CipherInput {
   @Override
   public void update(byte[] data, int offset, int length, ByteBuffer output) {
     int size = updateSize(length);
-    if (pending.length == 0 && size == length && length <= MAX_PIECE) {
+    // The result of one piece could overwrite the data of the next.
+    boolean keepsData = length <= MAX_PIECE || output.array() != data;
+    if (pending.length == 0 && size == length && keepsData) {
       // Nothing is buffered before or after, as when a program writes large whole blocks.
       if (length > 0) {
-        runPiece(ByteBuffer.wrap(data, offset, length), output, false);
+        run(ByteBuffer.wrap(data, offset, length), false, output);
         pending = mode == BlockMode.CTR ? new byte[length % blockSize] : NOTHING;
       }
       return;
@@ -90,7 +93,7 @@ final class BlockInput implements CipherInput {
     byte[] all = afterPending(data, offset, length);
     try {
       if (mode == BlockMode.CTR) {
-        byte[] result = run(all, false);
+        byte[] result = run(ByteBuffer.wrap(all), false);
         output.put(result, pending.length, length);
         wipeIfPlain(result);
         pending = new byte[all.length % blockSize];
@@ -98,35 +101,41 @@ final class BlockInput implements CipherInput {
       }
 
       if (size > 0) {
-        run(all, size, false, output);
+        run(ByteBuffer.wrap(all, 0, size), false, output);
       }
       Arrays.fill(pending, (byte) 0);
       pending = Arrays.copyOfRange(all, size, all.length);
     } finally {
-      Arrays.fill(all, (byte) 0);
+      MessageWriter.wipe(all);
     }
   }
 
   @Override
   public byte[] finish(byte[] data, int offset, int length) {
     byte[] ivBefore = iv;
-    byte[] all = afterPending(data, offset, length);
+    boolean isCopied = pending.length > 0 || length == 0;
+    ByteBuffer all =
+        isCopied
+            ? ByteBuffer.wrap(afterPending(data, offset, length))
+            : ByteBuffer.wrap(data, offset, length);
     int sent = mode == BlockMode.CTR ? pending.length : 0;
 
     try {
       // With padding, even empty data is encrypted to a block. An empty ciphertext gives no data,
       // as in SunJCE.
-      if (all.length > sent || pads && encrypting) {
+      if (all.remaining() > sent || pads && encrypting) {
         byte[] result = run(all, pads);
         return sent == 0 ? result : Arrays.copyOfRange(result, sent, result.length);
       }
 
       // Empty data gives an empty result, but the engine must check once that the key is allowed to
       // do this.
-      return engineCalled ? NOTHING : run(NOTHING, false);
+      return engineCalled ? NOTHING : run(all.limit(0), false);
     } finally {
       iv = ivBefore;
-      Arrays.fill(all, (byte) 0);
+      if (isCopied) {
+        MessageWriter.wipe(all.array());
+      }
     }
   }
 
@@ -147,10 +156,10 @@ final class BlockInput implements CipherInput {
   }
 
   /** Returns the result for all the data. */
-  private byte[] run(byte[] data, boolean padded) {
-    int padding = padded && encrypting ? blockSize - data.length % blockSize : 0;
-    ByteBuffer result = ByteBuffer.allocate(Math.addExact(data.length, padding));
-    run(data, data.length, padded, result);
+  private byte[] run(ByteBuffer data, boolean padded) {
+    int padding = padded && encrypting ? blockSize - data.remaining() % blockSize : 0;
+    ByteBuffer result = ByteBuffer.allocate(Math.addExact(data.remaining(), padding));
+    run(data, padded, result);
 
     if (result.hasRemaining()) {
       byte[] all = result.array();
@@ -162,14 +171,14 @@ final class BlockInput implements CipherInput {
   }
 
   /** Sends data to the engine, and updates the IV; only the last piece can be padded. */
-  private void run(byte[] data, int length, boolean padded, ByteBuffer output) {
-    int start = 0;
+  private void run(ByteBuffer data, boolean padded, ByteBuffer output) {
+    int start = data.position();
     do {
-      int size = Math.min(MAX_PIECE, length - start);
-      boolean last = start + size == length;
-      runPiece(ByteBuffer.wrap(data, start, size), output, last && padded);
+      int size = Math.min(MAX_PIECE, data.limit() - start);
+      boolean last = start + size == data.limit();
+      runPiece(data.slice(start, size), output, last && padded);
       start += size;
-    } while (start < length);
+    } while (start < data.limit());
   }
 
   private void runPiece(ByteBuffer piece, ByteBuffer output, boolean padded) {
@@ -183,7 +192,7 @@ final class BlockInput implements CipherInput {
 
   private void wipeIfPlain(byte[] result) {
     if (!encrypting) {
-      Arrays.fill(result, (byte) 0);
+      MessageWriter.wipe(result);
     }
   }
 }

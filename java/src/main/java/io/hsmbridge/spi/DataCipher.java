@@ -5,10 +5,10 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.MessageWriter;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.finding.Refusal;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import javax.crypto.BadPaddingException;
 import javax.crypto.CipherSpi;
 import javax.crypto.IllegalBlockSizeException;
@@ -101,7 +101,7 @@ abstract class DataCipher extends CipherSpi {
       data.position(data.limit());
       return put(result, output);
     } finally {
-      Arrays.fill(bytes, (byte) 0);
+      MessageWriter.wipe(bytes);
     }
   }
 
@@ -150,7 +150,7 @@ abstract class DataCipher extends CipherSpi {
       data.position(data.limit());
       return size;
     } finally {
-      Arrays.fill(bytes, (byte) 0);
+      MessageWriter.wipe(bytes);
     }
   }
 
@@ -161,7 +161,7 @@ abstract class DataCipher extends CipherSpi {
     try {
       requireRoom(output.remaining(), result.length);
     } catch (ShortBufferException e) {
-      Arrays.fill(result, (byte) 0);
+      MessageWriter.wipe(result);
       onReadIv();
       throw e;
     }
@@ -217,7 +217,7 @@ abstract class DataCipher extends CipherSpi {
 
   private static int put(byte[] result, ByteBuffer output) {
     output.put(result);
-    Arrays.fill(result, (byte) 0);
+    MessageWriter.wipe(result);
     return result.length;
   }
 }

@@ -67,6 +67,18 @@ class MessageReaderTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"c402", "c50002", "c600000002"})
+  void readsLastBytesInPlaceUnlessMoreFollows(String header) throws IOException {
+    assertEquals(
+        ByteBuffer.wrap(new byte[] {1, 2}), read(header + "0102", MessageReader::lastBytes));
+
+    for (String wrong : new String[] {header + "010203", header + "01", "a20102"}) {
+      MessageReader reader = new MessageReader(ByteBuffer.wrap(HEX.parseHex(wrong)));
+      assertThrows(ProtocolException.class, reader::lastBytes);
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"a2", "d902", "da0002", "db00000002"})
   void readsEachFormOfText(String header) throws IOException {
     assertEquals("ü", read(header + "c3bc", MessageReader::text));

@@ -156,6 +156,33 @@ class BlockInputTest {
 
   @ParameterizedTest
   @MethodSource("uses")
+  void outputMayLieAheadOfAnInputOfSeveralPieces(Use use) throws GeneralSecurityException {
+    byte[] data = data(use, 2 * MAX_PIECE);
+    BlockInput input = input(use);
+    ByteBuffer shared = ByteBuffer.wrap(Arrays.copyOf(data, data.length + 128)).position(32);
+
+    input.update(shared.array(), 0, data.length, shared);
+    shared.put(input.finish(null, 0, 0));
+
+    assertArrayEquals(
+        use.expected(data), Arrays.copyOfRange(shared.array(), 32, shared.position()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("uses")
+  void finishReadsItsPartOfTheDataAndChangesNone(Use use) throws GeneralSecurityException {
+    byte[] data = data(use, MAX_PIECE + 70);
+    byte[] around = new byte[data.length + 10];
+    System.arraycopy(data, 0, around, 3, data.length);
+
+    byte[] result = input(use).finish(around, 3, data.length);
+
+    assertArrayEquals(use.expected(data), result);
+    assertArrayEquals(data, Arrays.copyOfRange(around, 3, 3 + data.length));
+  }
+
+  @ParameterizedTest
+  @MethodSource("uses")
   void finishCanBeRepeated(Use use) throws GeneralSecurityException {
     byte[] data = data(use, 70);
     BlockInput input = input(use);
