@@ -10,13 +10,16 @@ from typing import Any
 
 from bridge.cluster.operation_counts import count_operation
 from bridge.cluster.rates import real_rate
-from bridge.engine import Hsm, HsmError, ReturnCode, Session
+from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.errors import NO_FINDING
-from bridge.engine.operations.marks import marks_of
 from bridge.engine.state.membership import ALL, Faults
 
-_WITH_KEYS = frozenset({"sign", "verify", "encrypt", "decrypt", "random"})
-_ALWAYS_WORK = frozenset({"logout", "close", "record_end", "check_use", "make_iv"})
+_ALWAYS_WORK = frozenset(
+    {
+        *("logout", "close", "record_end"),
+        *("check_use", "check_generation", "check_import", "make_iv", "attributes", "info", "revision"),
+    }
+)
 
 
 def with_faults(
@@ -58,9 +61,7 @@ def with_faults(
 
 def can_have_faults(name: str) -> bool:
     """Return False for the end of a session, and for operations that AWS's client does without the HSM."""
-    if name in _ALWAYS_WORK:
-        return False
-    return name in _WITH_KEYS or not marks_of(getattr(Session, name)).quick
+    return name not in _ALWAYS_WORK
 
 
 def _count_file(hsm: Hsm, home: Path) -> Path:

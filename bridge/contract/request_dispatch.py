@@ -13,13 +13,15 @@ from bridge.contract.failed_calls import record_if_finding
 from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, Operation, codec_of, operations_of
 from bridge.contract.protocol_frames import encode_refusal, encode_success
 from bridge.contract.release import PROTOCOL
-from bridge.contract.value_encoding import InvalidValue, from_wire
-from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
+from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire
+from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.callers import CALLER
-from bridge.engine.findings.places import place_of_client
+from bridge.engine.findings.places import Place, place_of_client
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.strict_mode import Strictness, strictness_of
+from bridge.engine.keys.attributes import Attributes
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.model.quorum import Service, approval_of
 from bridge.engine.model.settings import ClientSwitches
@@ -168,6 +170,18 @@ def _sign_approved(
     return signature
 
 
+def _new_key(context: RequestContext, key: int, path: int, place: Mapping[str, object]) -> object:
+    attributes = note_new_key(context.session, key, path, place_of_client(place))
+    return attributes_to_wire(attributes.items())
+
+
+def note_new_key(session: Session, key: int, path: int, place: Place) -> Attributes:
+    """Note where a program has made a key, as :meth:`Session.note_request` does, and return the key's attributes."""
+    attributes = session.attributes(key)
+    session.note_request(Request.NEW_KEY if attributes[Attribute.TOKEN] else Request.SESSION_KEY, key, path, place)
+    return attributes
+
+
 def _codecs(*annotations: str) -> list[Codec]:
     return [codec_of(annotation) for annotation in annotations]
 
@@ -176,6 +190,7 @@ METHODS: Mapping[str, Method] = {
     **{operation.method: method_of(operation) for operation in OPERATIONS},
     "info": _method(_info, (), quick=True),
     "login": _method(_login, _codecs("str", "bytes")),
+    "newKey": _method(_new_key, _codecs("int", "int", "Place"), quick=True),
     "tokenInfo": _method(_token_info, _codecs("str", "int | None")),
     "signApproved": _method(
         _sign_approved, [*_codecs("int", "int", "bytes | None", "bytes", "bytes"), Codec((tuple,))]

@@ -94,6 +94,7 @@ class ForwardingSession(Session, ABC):
     check_generation = forward(Session.check_generation)
     generate_key = forward(Session.generate_key)
     generate_key_pair = forward(Session.generate_key_pair)
+    check_import = forward(Session.check_import)
     import_key = forward(Session.import_key)
     import_for_use = forward(Session.import_for_use)
     import_keys = forward(Session.import_keys)

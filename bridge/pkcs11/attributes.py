@@ -105,7 +105,7 @@ def _engine_attribute(number: int) -> Attribute:
     if number == Cka.CLOUDHSM_PARAMETER_SET:
         return A.PARAMETER_SET
     # The engine's own vendor numbers mean something else in PKCS#11.
-    if number >= VENDOR_DEFINED or number not in Attribute.__members__.values():
+    if number >= VENDOR_DEFINED or number not in Attribute:
         raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, f"Keys have no attribute 0x{number:x}: leave it out.")
     return Attribute(number)
 

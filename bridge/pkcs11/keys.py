@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
+from bridge.contract.request_dispatch import note_new_key
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.findings.fallbacks import GENERATE, GENERATE_PAIR, Work, fingerprint
-from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.refusals import CALLERS_IV
 from bridge.engine.keys.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.keys.attributes import template as nested_template
@@ -15,10 +15,11 @@ from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Gcm
+from bridge.engine.operations.marks import operation
 from bridge.engine.operations.wrapping import wrapping_work
 from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
 from bridge.pkcs11.attributes import RECOVER, asks_for_token, engine_template, with_defaults
-from bridge.pkcs11.program_state import KEY_CODES, READ_WRITE_BIT, Calls, map_codes
+from bridge.pkcs11.program_state import KEY_CODES, ONLY_PATH, READ_WRITE_BIT, Calls, map_codes
 
 NEW_KEY_CODES = {
     ReturnCode.KEY_SIZE_RANGE: ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -118,13 +119,10 @@ class KeyCalls(Calls):
 
     def _register_key(self, session: int, key: int, template: Iterable[object], call: Call) -> int:
         """Note a new key as the program's, with the uses that AWS's library would deny it; return its handle."""
-        attributes = self._session.attributes(key)
+        attributes = note_new_key(self._session, key, ONLY_PATH, self._place_of(_FUNCTIONS[call]))
         self._keys.handles.add(key)
-        if attributes[Attribute.TOKEN]:
-            self._note(Request.NEW_KEY, key, _FUNCTIONS[call])
-        else:
+        if not attributes[Attribute.TOKEN]:
             self._state(session).keys.add(key)
-            self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
 
         defaults = with_defaults({}, ObjectClass(number(attributes, Attribute.CLASS)))
         denied: set[Attribute] = set()
@@ -146,6 +144,7 @@ class KeyCalls(Calls):
             raise HsmError(ReturnCode.SESSION_READ_ONLY, why)
         self._refuse_as_aws("standard-sessions", "a key in a read-only session", ReturnCode.SESSION_READ_ONLY, why)
 
+    @operation(quick=True)
     def generate_key(self, session: int, mechanism: tuple[object, ...], template: tuple[object, ...]) -> int:
         """Generate a secret key, and return its handle.
 
@@ -210,6 +209,7 @@ class KeyCalls(Calls):
         self._register_key(session, private_key, private, Call.GENERATE)
         return public_key, private_key
 
+    @operation(quick=True)
     def wrap_key(
         self, session: int, mechanism: tuple[object, ...], wrapping: int, key: int, room: int | None
     ) -> list[object]:
@@ -252,6 +252,7 @@ class KeyCalls(Calls):
             return [None, len(wrapped)]
         return [iv, wrapped]
 
+    @operation(quick=True)
     def unwrap_key(
         self, session: int, mechanism: tuple[object, ...], unwrapping: int, wrapped: bytes, template: tuple[object, ...]
     ) -> int:
@@ -285,6 +286,7 @@ class KeyCalls(Calls):
                 key = self._session.unwrap(unwrapping, row.key_mechanism, wrapped, given, parameter)
         return self._register_key(session, key, named, Call.UNWRAP)
 
+    @operation(quick=True)
     def derive_key(self, session: int, mechanism: tuple[object, ...], base: int, template: tuple[object, ...]) -> int:
         """Derive a key from another, and return its handle.
 
@@ -319,13 +321,13 @@ class KeyCalls(Calls):
         return self._register_key(session, key, named, Call.DERIVE)
 
 
-def _generation(operation: str, template: Iterable[object]) -> Work:
+def _generation(kind: str, template: Iterable[object]) -> Work:
     """Return the work of generating a key, as the engine would know it: by its label."""
     for pair in template:
         match pair:
             case (Attribute.LABEL, bytes(label)):
-                return Work(operation, data=fingerprint(label))
-    return Work(operation, data=fingerprint(b""))
+                return Work(kind, data=fingerprint(label))
+    return Work(kind, data=fingerprint(b""))
 
 
 def _named(template: Iterable[object]) -> set[object]:

@@ -36,6 +36,7 @@ _OF_A_LISTING = {Cka.CLASS, Cka.TOKEN, Cka.CERTIFICATE_TYPE}  # a search by thes
 class ObjectCalls(KeyCalls):
     """The calls of PKCS#11's object management."""
 
+    @operation(quick=True)
     def create_object(self, session: int, template: tuple[object, ...]) -> int:
         """Import a key or store a certificate, and return its handle.
 
@@ -124,6 +125,7 @@ class ObjectCalls(KeyCalls):
             self._use_certificates("write")
         return certificate
 
+    @operation(quick=True)
     def destroy_object(self, session: int, handle: int) -> None:
         """Destroy a key or a certificate."""
         if self._prepare_change(session, handle) is None:
@@ -211,6 +213,7 @@ class ObjectCalls(KeyCalls):
         theirs = next(theirs for theirs, same in self._numbers.sets.items() if same == ours)
         return long_bytes(theirs)
 
+    @operation(quick=True)
     def begin_search(self, session: int, template: tuple[object, ...]) -> None:
         """Find the objects that match a template; before login, only certificates are visible.
 

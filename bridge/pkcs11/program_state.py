@@ -42,8 +42,8 @@ _AVAILABILITY = "availability"
 
 KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 READ_WRITE_BIT = 1  # in the number of a session
+ONLY_PATH = 1  # the module knows no callers, so the whole program is one path
 
-_ONLY_PATH = 1
 _MAX_PROGRAM_NAME = 128
 _ALLOWED_BY_STANDARD = frozenset(rule.name for rule in RULES if rule.effect is Effect.REFUSE)
 _STANDARD_KDFS = range(Ckd.SHA1_KDF, Ckd.SHA512_KDF + 1)
@@ -144,8 +144,11 @@ class Calls:
             self._session.record_finding(name, detail, NOWHERE, self._work)
 
     def _note(self, request: Request, subject: int, function: str) -> None:
-        """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
-        self._session.note_request(request, subject, _ONLY_PATH, Place(program=self._program_name, function=function))
+        """Note a request for the report on habits."""
+        self._session.note_request(request, subject, ONLY_PATH, self._place_of(function))
+
+    def _place_of(self, function: str) -> Place:
+        return Place(program=self._program_name, function=function)
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Record what PKCS#11 allows and AWS does not, and refuse it unless the program runs with ``standard``."""

@@ -61,7 +61,7 @@ OPERATIONS = {
 _WITH_STORED_KEYS = ("find", "list")  # Their size is the number of persistent keys.
 _PIN = f"{ALICE['HSM_USER']}:{ALICE['HSM_PASSWORD']}"
 _WARM_UP_FACTOR = 15  # A JVM compiles for a second or more.
-_RSA_PRIMES = 50  # They make more keys than the engine remembers.
+_RSA_PRIMES = 50  # They make over a thousand keys, so that no cache of checked keys helps.
 
 
 def operation(name: str, way: str) -> tuple[Task, Task]:
@@ -93,11 +93,10 @@ def _prepare_softhsm2_util(setup: Setup) -> Turn:
 
 def _start(setup: Setup, way: str, keys: int) -> Repeater:
     folder = setup.once(_folder_with_rsa_keys)
-    program = setup.once(compiled_program, "service.c")
     if way == PEER:
         _, variables = setup.enter_context(softhsm2_token())
-        options = ["--pin", variables["SOFTHSM2_PIN"], "--library", find_softhsm2()]
-        return Repeater(setup, [program, *options], {**os.environ, **variables}, folder)
+        command = _in_c(setup, variables["SOFTHSM2_PIN"], find_softhsm2())
+        return Repeater(setup, command, {**os.environ, **variables}, folder)
 
     hsm = _new_cluster(setup, keys)
     if way != "in-process":
@@ -106,13 +105,17 @@ def _start(setup: Setup, way: str, keys: int) -> Repeater:
     # The programs log in themselves.
     environment = clean_environment(hsm.home, {"PIN": _PIN})
     if way == "C":
-        return Repeater(setup, [program, "--pin", _PIN, "--library", setup.once(built_module)], environment, folder)
+        return Repeater(setup, _in_c(setup, _PIN, setup.once(built_module)), environment, folder)
 
     classes = setup.once(compiled, PROGRAMS / "Service.java")
     java = [JAVA, "-cp", class_path(setup.installation.jar, classes)]
     if way == "in-process":
         java = [*setup.installation.command, "java", "-cp", classes]
     return Repeater(setup, [*java, "Service"], environment, folder)
+
+
+def _in_c(setup: Setup, pin: str, library: Path) -> list[str]:
+    return [str(setup.once(compiled_program, "service.c")), "--pin", pin, "--library", str(library)]
 
 
 def _new_cluster(setup: Setup, keys: int) -> MeasuredHsm:

@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 
+from benchmarks import service
 from benchmarks.checking import check
 from benchmarks.heavy_work import slowest_signature
 from benchmarks.installation import THIS, Installation
@@ -42,6 +43,17 @@ def test_each_kind_of_limit_is_measured(monkeypatch):
 
     assert [row.value > 0 for row in rows] == [True] * 4
     assert rows[-1].note.endswith(" MiB of memory")
+
+
+@pytest.mark.parametrize("way", service.WAYS)
+def test_each_operation_of_a_service_is_measured(way, monkeypatch):
+    monkeypatch.setattr(service, "_RSA_PRIMES", 2)
+    names = [name for name in service.OPERATIONS if "5,000" not in name]
+
+    with Setup(0) as setup:
+        seconds = [service.operation(name, way)[0].turn(setup)() for name in names]
+
+    assert all(0 < each < PATIENCE for each in seconds)
 
 
 @pytest.fixture

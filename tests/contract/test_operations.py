@@ -71,6 +71,13 @@ def test_type_without_a_codec_fails_at_once():
         codec_of("Path")
 
 
+NEED_THE_CURRENT_CLUSTER = {
+    *("generate_key", "import_key", "import_for_use", "wrap", "unwrap", "derive", "derive_value", "destroy"),
+    "find",
+}
+"""Quick operations that change or count keys, so that the cluster must first look for new HSMs."""
+
+
 def test_every_operation_is_forwarded_with_its_signature_and_docstring():
     for name, member in inspect.getmembers_static(Session):
         if not name.startswith("_"):
@@ -79,5 +86,5 @@ def test_every_operation_is_forwarded_with_its_signature_and_docstring():
             assert inspect.signature(own) == inspect.signature(original)
             assert own.__doc__ == original.__doc__
             assert own.__name__ == name
-            if marks_of(member).quick:
+            if marks_of(member).quick and name not in NEED_THE_CURRENT_CLUSTER:
                 assert name in vars(ClusterSession), f"add `{name} = _fast_path(Session.{name})` to cluster/session.py"

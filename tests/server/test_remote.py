@@ -91,6 +91,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "hsm_info": lambda s: s.hsm_info(),
     "hsms": lambda s: s.hsms(),
     "token_serial": lambda s: s.token_serial(),
+    "check_import": lambda s: s.check_import({A.PUBLIC_KEY_INFO: b"no key"}),
     "import_for_use": lambda s: s.import_for_use({}),
     "import_key": lambda s: s.import_key({A.VALUE: bytes(31), A.KEY_TYPE: KeyType.AES}),
     "import_keys": lambda s: s.import_keys([{A.VALUE: bytes(31), A.KEY_TYPE: KeyType.AES}]),

@@ -65,6 +65,9 @@ class Commands:
     def configure(self) -> None:
         self.hsm.configure(clear_extraction=True)
 
+    def kill(self) -> None:
+        signal.raise_signal(signal.SIGKILL)
+
     def die(self, after_commit: bool) -> None:
         """Be killed in the next transaction: after it is announced, or after it is committed."""
         announce = ChangeCounter.set

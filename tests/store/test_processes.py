@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
-from bridge.store import verify_audit
+from bridge.store import read_audit, verify_audit
 from store.processes import processes
 from support.engine.samples import code_of, new_pair, refused
 from support.tampering import DIGEST
@@ -57,6 +57,18 @@ def test_only_one_of_two_concurrent_destroys_succeeds(home):
             for process in two:
                 process.begin("destroy", handle)
             assert {code_of(process.end) for process in two} == {ReturnCode.OBJECT_HANDLE_INVALID, None}
+
+
+def test_session_keys_that_have_returned_are_in_the_log_of_a_killed_process(home):
+    with processes(home, 1) as (victim,):
+        before = verify_audit(home, lambda: None)
+        keys = [victim("aes", "data key", False) for _ in range(20)]
+        victim("destroy", keys[0])
+        with pytest.raises(EOFError):
+            victim("kill")
+
+    assert verify_audit(home, lambda: None) == before + 21
+    assert [record.event.key for record in read_audit(home, before)] == [*keys, keys[0]]
 
 
 @pytest.mark.parametrize("committed", [False, True])

@@ -94,6 +94,10 @@ class Fallbacks:
         self._observations = observations
         self._requests = Counter[tuple[int, Observation]]()
 
+    def is_waiting(self) -> bool:
+        """Return whether :meth:`succeeded` has anything to do for the calling thread. This needs no lock."""
+        return CALLER.thread in self.threads or CALLER.thread in self.messages
+
     def asked(self, family: int, request: Observation) -> None:
         """Note a request for an algorithm that AWS lacks, whether it was refused or not."""
         if len(self._requests) < _MAX_OPEN or (family, request) in self._requests:

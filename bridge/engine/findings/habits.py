@@ -124,6 +124,11 @@ class Repeats:
         for user in ((subject, CALLER.thread), (subject, None)):
             self.keys.keep(user, self.keys.get(user, Recent())).keep(path, repeat)
 
+    def awaits_use(self, key: int) -> bool:
+        """Return whether :meth:`used` has anything to do for a key. This needs no lock."""
+        thread = CALLER.thread
+        return thread in self.threads or (key, thread) in self.keys or (key, None) in self.keys
+
     def used(self, key: int) -> None:
         """Count an operation of the calling thread for the requests that came before it."""
         user = (key, CALLER.thread) if (key, CALLER.thread) in self.keys else (key, None)

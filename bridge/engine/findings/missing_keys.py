@@ -40,6 +40,10 @@ class MissingKeys:
         """Note a search for a label that has found nothing."""
         self._labels.keep(hash(label), None)
 
+    def has_labels(self) -> bool:
+        """Return whether :meth:`generated` has anything to do. This needs no lock."""
+        return bool(self._labels)
+
     def generated(self, handle: int, labels: Mapping[int, str], place: Place) -> None:
         """Note a secret or private session key. ``labels`` has its label by its handle, and that of its public key."""
         if any(hash(label) in self._labels for label in labels.values()):

@@ -6,7 +6,7 @@ import threading
 from enum import StrEnum
 from typing import Self, override
 
-from bridge.engine.findings.callers import CALLER, Recent
+from bridge.engine.findings.callers import Recent
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
 from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
 from bridge.engine.findings.missing_keys import MissingKeys
@@ -50,7 +50,7 @@ class Program(Locking):
         missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
         causes: for a thread, the finding that explains why its latest call fails.
         errors: for a thread, the finding and the place of its latest error, until the client sends its message.
-        is_watched: false if :meth:`used` has nothing to do, as in most programs.
+        is_watched: false if :meth:`used_on` has nothing to do, as in most programs.
     """
 
     def __init__(self, observations: ObservationCounts, *, counts_repetitions: bool = False) -> None:
@@ -95,19 +95,20 @@ class Program(Locking):
         with self:
             self.repeats = Repeats(self.observations)
 
-    def used(self, operation: str, key: int, data: bytes) -> None:
+    def used_on(self, operation: str, key: int, data: bytes) -> None:
         """Note that the calling thread has signed, verified, encrypted or decrypted. This takes the lock itself."""
+        if self.fallbacks.is_waiting():
+            with self:
+                self.fallbacks.succeeded(Work(operation, key, fingerprint(data)), data)
+        self.used(operation, key)
+
+    def used(self, operation: str, key: int) -> None:
+        """Note any operation of the calling thread with a key. This takes the lock itself."""
         if self.repetitions.is_counting:
             with self:
                 self.repetitions.count(operation)
 
-        thread = CALLER.thread
-        if thread in self.fallbacks.threads or thread in self.fallbacks.messages:
-            with self:
-                self.fallbacks.succeeded(Work(operation, key, fingerprint(data)), data)
-
-        repeats = self.repeats
-        if thread in repeats.threads or (key, thread) in repeats.keys or (key, None) in repeats.keys:
+        if self.repeats.awaits_use(key):
             with self:
                 self.repeats.used(key)
 

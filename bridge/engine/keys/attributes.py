@@ -39,7 +39,7 @@ class KeyType(IntEnum):
     @property
     def title(self) -> str:
         """The name of the type in messages."""
-        return _TITLES.get(self, self.name)
+        return _TITLES[self]
 
     @property
     def at_aws(self) -> KeyType:
@@ -50,6 +50,7 @@ class KeyType(IntEnum):
 
 
 _TITLES: Mapping[int, str] = {
+    **{known: known.name for known in KeyType},
     KeyType.GENERIC_SECRET: "generic secret",
     KeyType.DES3: "triple DES",
     KeyType.EC_EDWARDS: "Ed25519",

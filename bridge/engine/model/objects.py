@@ -46,7 +46,7 @@ class HsmObject:
     @cached_property
     def allowed(self) -> frozenset[Attribute]:
         """The attributes that are true, for quick checks of what the key may do."""
-        return frozenset(name for name, value in self.attributes.items() if value is True)
+        return frozenset({name for name, value in self.attributes.items() if value is True})
 
     @cached_property
     def object_class(self) -> ObjectClass:

@@ -271,7 +271,7 @@ class Crypto(Part):
 
         counter[0] += 1
         if watched is not None:
-            program.used(operation, handle, watched)
+            program.used_on(operation, handle, watched)
         if hsm.audits_crypto:
             self._context.record_use(Opcode[operation.upper()], handle)
         return result

@@ -7,13 +7,15 @@ from bridge.engine.keys.attributes import Attribute
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.operations.context import Part
+from bridge.engine.operations.marks import operation
 
 
 class KeyDeletion(Part):
     """Only the owner destroys a key; it needs no approval."""
 
-    def destroy(self, handle: int) -> None:
-        """Destroy a key.
+    @operation(quick=True)
+    def destroy(self, handle: int) -> bool:
+        """Destroy a key, and return whether it was persistent.
 
         Raises:
             HsmError: ``ACTION_PROHIBITED`` if it is somebody else's, or its attribute ``DESTROYABLE`` is false.
@@ -30,7 +32,7 @@ class KeyDeletion(Part):
                     _require_destroyable(own)
                     self._hsm.record(entry)
                     self._context.session.remove(handle)
-                    return
+                    return False
 
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)
@@ -38,6 +40,7 @@ class KeyDeletion(Part):
                 require_owner(obj, user)
                 _require_destroyable(obj)
                 transaction.delete(obj)
+            return True
 
 
 def _require_destroyable(obj: HsmObject) -> None:

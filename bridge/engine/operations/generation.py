@@ -51,7 +51,7 @@ class KeyGeneration(Part):
             requested_length(template, self._context.rules.max_secret_bytes)
         return mechanism(mechanism_number)
 
-    @operation(later=2)
+    @operation(quick=True, later=2)
     def generate_key(
         self,
         mechanism_number: int,

@@ -14,12 +14,25 @@ from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.settings import Settings
 from bridge.engine.model.templates import IMPORTED
 from bridge.engine.operations.context import Part
+from bridge.engine.operations.marks import operation
 from bridge.engine.operations.new_keys import add_keys, new_key, work_of
 
 
 class KeyImport(Part):
     """Crypto users import keys, and own them. :class:`Session` lists the refusals that all new keys share."""
 
+    @operation(quick=True)
+    def check_import(self, template: Attributes) -> None:
+        """Check the value in a template, without importing the key.
+
+        Raises:
+            HsmError: as :meth:`import_keys` does for a value.
+        """
+        with self._context.audit_refusals(Opcode.CREATE_OBJECT, work=work_of(IMPORT, template)):
+            self._context.crypto_user()
+            import_value(template)
+
+    @operation(quick=True)
     def import_key(self, template: Attributes) -> int:
         """Import one key, and return its handle.
 
@@ -28,6 +41,7 @@ class KeyImport(Part):
         """
         return self.import_keys([template])[0]
 
+    @operation(quick=True)
     def import_for_use(self, template: Attributes) -> int:
         """Import an operation's software key as a session key that takes no room in the HSM; return its handle.
 

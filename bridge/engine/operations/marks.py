@@ -10,7 +10,8 @@ class Marks(NamedTuple):
     """Marks of an operation.
 
     Attributes:
-        quick: it neither waits for the disk nor hashes a password, unless it gets its ``later`` arguments.
+        quick: it hashes no password, and waits for the disk only to change a persistent key, or with its ``later``
+            arguments.
         later: the number of last arguments that most calls do not need; a request has all of them or none.
         name: its name in requests, if that is not the method's own.
         everywhere: each HSM of a cluster runs it, as for changes of users and policies. Other operations run on one

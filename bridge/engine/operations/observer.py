@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cached_property
 
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.callers import CALLER
@@ -127,8 +128,9 @@ class Observer:
             self.observe_error(error, work)
             raise
 
-        with self.session.program as program:
-            program.fallbacks.succeeded(work)
+        if self.session.program.fallbacks.is_waiting():
+            with self.session.program as program:
+                program.fallbacks.succeeded(work)
 
     def explain_ciphertext(self, obj: HsmObject, parameter: Parameter | None, ciphertext: bytes) -> None:
         """Record the cause of a failed decryption, if the key reveals it. The caller's error must not tell."""
@@ -148,7 +150,7 @@ class Observer:
     def count_generated(self, key: HsmObject, *public: HsmObject) -> None:
         """Count the generation of a secret key, or of a private key with its public key."""
         self.count("generate", key)
-        if Attribute.TOKEN not in key.allowed:
+        if Attribute.TOKEN not in key.allowed and self.session.program.missing_keys.has_labels():
             with self.session.program as program:
                 labels = {each.handle: each.label for each in (key, *public)}
                 program.missing_keys.generated(key.handle, labels, self.rules.place)
@@ -173,19 +175,16 @@ class Observer:
         if obj is not None:
             with self.session.program as program:
                 program.operations += 1
-                program.repetitions.count(operation)
-                program.repeats.used(obj.handle)
-                program.session_keys.used(obj.handle)
+            program.used(operation, obj.handle)
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this key, and record the findings that the key needs."""
-        # No refresh here: a new key is stored already, and after an error the cluster would generate a second one.
-        self.observations.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.mode.name}"))
+        self.observations.add(self._tested)
         if obj is None:
             return self.observations.counter(Observation(operation))
 
         self.record_key_kind(obj.attributes)
-        with self.session.program as program:
+        with self.session.program as program:  # which also notices a new round, for the uses that need no checks
             program.missing_keys.used(operation, obj.handle)
 
         kind = obj.key_type.title
@@ -194,6 +193,11 @@ class Observer:
         digest = label_digest(self.hsm.masker.key, obj.label)
         key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
         return self.observations.key_counter(Observation(operation, kind, key=key))
+
+    @cached_property
+    def _tested(self) -> Observation:
+        # No refresh here: a new key is stored already, and after an error the cluster would generate a second one.
+        return Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.mode.name}")
 
     def record_key_kind(self, attributes: Attributes) -> None:
         """Record the finding for a kind of key that some types or modes of HSM lack."""

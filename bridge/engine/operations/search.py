@@ -33,6 +33,7 @@ class KeyInfo(NamedTuple):
 class KeySearch(Part):
     """A crypto user sees own, shared and public keys; an admin sees all token keys."""
 
+    @operation(quick=True)
     def find(self, template: Attributes) -> list[int]:
         """Return the sorted handles of the keys that match a template.
 

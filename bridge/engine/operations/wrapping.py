@@ -70,7 +70,7 @@ def _deriving_work(base: int, parameter: Parameter | None) -> Work:
 class Wrapping(Part):
     """Arguments are as for :class:`Crypto`. Approvals are for ``KEY_MANAGEMENT``; a refusal consumes none."""
 
-    @operation(later=2)
+    @operation(quick=True, later=2)
     def wrap(
         self,
         wrapping: int,
@@ -115,7 +115,7 @@ class Wrapping(Part):
                 self._context.count_iv()
             return wrapped
 
-    @operation(later=3)
+    @operation(quick=True, later=3)
     def unwrap(
         self,
         handle: int,
@@ -191,6 +191,7 @@ class Wrapping(Part):
         if attributes.get(Attribute.WRAP_WITH_TRUSTED) and Attribute.TRUSTED not in unwrapping.allowed:
             self._context.record_finding("unwrap-without-trust")
 
+    @operation(quick=True)
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
         """Derive a secret key from one of the caller's keys, and return its handle.
 
@@ -218,6 +219,7 @@ class Wrapping(Part):
             add_keys(self._context, user, [new], entry)
             return new.handle
 
+    @operation(quick=True)
     def derive_value(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> bytes:
         """Derive as :meth:`derive`, but return the secret, and keep no key.
 

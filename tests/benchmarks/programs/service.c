@@ -40,8 +40,11 @@ static CK_MECHANISM_PTR plain(CK_MECHANISM_TYPE type) {
 }
 
 static CK_OBJECT_HANDLE new_aes(CK_BBOOL token, const char *label) {
-    CK_ATTRIBUTE template[] = {FLAG(CKA_VALUE_LEN, aes_length), FLAG(CKA_TOKEN, token), FLAG(CKA_EXTRACTABLE, yes),
-                               FLAG(CKA_ENCRYPT, yes),          {CKA_LABEL, TEXT(label)}};
+    CK_ATTRIBUTE template[] = {FLAG(CKA_VALUE_LEN, aes_length),
+                               FLAG(CKA_TOKEN, token),
+                               FLAG(CKA_EXTRACTABLE, yes),
+                               FLAG(CKA_ENCRYPT, yes),
+                               {CKA_LABEL, TEXT(label)}};
     CK_OBJECT_HANDLE key;
     OK(f->C_GenerateKey(with, plain(CKM_AES_KEY_GEN), template, COUNT(template), &key));
     return key;
@@ -163,8 +166,9 @@ static void import_aes(void) {
 
 /* The file rsa-keys has the numbers of many keys, each after two bytes for its length. A module may remember a key. */
 static void import_rsa(void) {
-    static const CK_ATTRIBUTE_TYPE NUMBERS[] = {CKA_MODULUS, CKA_PUBLIC_EXPONENT, CKA_PRIVATE_EXPONENT, CKA_PRIME_1,
-                                                CKA_PRIME_2, CKA_EXPONENT_1,      CKA_EXPONENT_2,       CKA_COEFFICIENT};
+    static const CK_ATTRIBUTE_TYPE NUMBERS[] = {CKA_MODULUS,    CKA_PUBLIC_EXPONENT, CKA_PRIVATE_EXPONENT,
+                                                CKA_PRIME_1,    CKA_PRIME_2,         CKA_EXPONENT_1,
+                                                CKA_EXPONENT_2, CKA_COEFFICIENT};
     static FILE *keys;
     ASSERT(keys || (keys = fopen("rsa-keys", "rb")));
 

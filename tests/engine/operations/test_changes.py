@@ -113,6 +113,11 @@ def test_attributes_that_a_caller_has_read_do_not_change_the_key(session):
         attributes[Attribute.EXTRACTABLE] = True
 
 
+@pytest.mark.parametrize("token", [False, True])
+def test_destroying_tells_whether_the_key_was_persistent(session, token):
+    assert session.destroy(new_aes(session, TOKEN=token)) is token
+
+
 def test_session_key_that_is_not_destroyable_stays(session):
     key = new_aes(session, DESTROYABLE=False)
     with refused(ReturnCode.ACTION_PROHIBITED, "DESTROYABLE"):

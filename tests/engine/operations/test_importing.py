@@ -169,14 +169,45 @@ def test_rsa_key_with_a_wrong_prime_is_refused_without_showing_it(session):
     assert prime[:8].hex() not in refusal.message
 
 
+def rsa_with_factors(p, q, **others):
+    """Return PKCS#8 whose numbers all follow from two factors."""
+    d = others.pop("d", 0) or pow(65537, -1, math.lcm(p - 1, q - 1))
+    numbers = {"n": p * q, "d": d, "p": p, "q": q, "dmp1": d % (p - 1), "dmq1": d % (q - 1), "iqmp": pow(q, -1, p)}
+    return pkcs8(RSA + NULL, pkcs1(software_rsa(), **numbers | others))
+
+
 def test_rsa_key_with_a_composite_factor_is_refused_every_time(session):
-    p = software_rsa().private_numbers().p + 2
-    q = software_rsa().private_numbers().q
-    d = pow(65537, -1, math.lcm(p - 1, q - 1))
-    key = pkcs1(software_rsa(), n=p * q, d=d, p=p, dmp1=d % (p - 1), dmq1=d % (q - 1), iqmp=pow(q, -1, p))
-    for _ in range(2):
-        with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "not a valid"):
-            session.import_key({PRIVATE: pkcs8(RSA + NULL, key)})
+    has = software_rsa().private_numbers()
+    composites = [each for each in range(has.p + 2, has.p + 60, 2) if pow(2, each, each) != 2 and each % 65537 != 1]
+
+    assert session.import_key({PRIVATE: rsa_with_factors(has.p, has.q)})
+    assert len(composites) > 20
+    for composite in composites:
+        for factors in ((composite, has.q), (has.q, composite)):
+            with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "not a valid"):
+                session.import_key({PRIVATE: rsa_with_factors(*factors)})
+
+
+@pytest.mark.parametrize("name", ["n", "e", "d", "dmp1", "dmq1", "iqmp"])
+def test_rsa_key_with_one_wrong_number_is_refused(session, name):
+    has = software_rsa().private_numbers()
+    right = getattr(has.public_numbers if name in ("n", "e") else has, name)
+
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID):
+        session.import_key({PRIVATE: rsa_with_factors(has.p, has.q, **{name: right + 2})})
+
+
+def test_checking_an_import_refuses_a_wrong_value_and_makes_no_key(session):
+    public = software_rsa().public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+    session.check_import({PUBLIC: public})
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "not a valid"):
+        session.check_import({PUBLIC: public[:-1]})
+
+    assert session.find({}) == []
+    session.logout()
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        session.check_import({PUBLIC: public})
 
 
 @pytest.mark.parametrize(

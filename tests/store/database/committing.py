@@ -62,7 +62,7 @@ def connect(path: Path) -> sqlite3.Connection:
 def commit(path: Path, name: int) -> None:
     rng = random.Random(name)
     _slow = slow_checkpoints(rng)
-    sqlite._MAX_LOG_PAGES = 5
+    sqlite._MAX_LOG_BYTES = 4 * 4096
     bridge.store.database.database._LOG_CHECK_INTERVAL = 1
     database = Database(path, connect)
     last = 0

@@ -51,7 +51,7 @@ def test_wrong_counter_after_a_crash_does_no_harm(home, damage):
 def test_using_a_key_does_not_read_the_database(session):
     handle = new_aes(session, TOKEN=True)
     session.attributes(handle)
-    with patch.object(Database, "_transaction", side_effect=AssertionError):
+    with patch.object(Database, "_connection", side_effect=AssertionError):
         assert session.attributes(handle)[Attribute.VALUE_LEN] == 32
 
 

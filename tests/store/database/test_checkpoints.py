@@ -45,7 +45,7 @@ def test_log_stays_short_and_checkpoints_hold_the_write_lock(path):
 
     log = path.with_name("numbers.db-wal")
     with closing(Database(path, connect)) as database:
-        for number in range(1500):
+        for number in range(2500):
             with database.write_transaction() as connection:
                 connection.execute("INSERT INTO numbers VALUES (1, ?, zeroblob(4000))", (number,))
         length = log.stat().st_size

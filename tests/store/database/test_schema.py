@@ -44,7 +44,7 @@ def old_home(tmp_path: Path) -> Path:
 def test_schema_is_stable(home):
     assert [sql for _, sql in execute(home, CATALOG)] == [f"CREATE TABLE {table}" for table in TABLES]
     assert execute(home, "SELECT * FROM schema_version") == [(schema.VERSION,)] == [(6,)]
-    assert execute(home, "PRAGMA page_size") + execute(home, "PRAGMA encoding") == [(4096,), ("UTF-8",)]
+    assert execute(home, "PRAGMA page_size") + execute(home, "PRAGMA encoding") == [(1024,), ("UTF-8",)]
 
 
 def test_migration_keeps_the_keys_and_gives_default_settings(old_home):

@@ -290,13 +290,16 @@ public final class Observer {
     }
   }
 
-  /** Notes that the program has a new session key. */
-  public void madeSessionKey(long handle, CallSite site) {
+  /** Notes that the program has a new key, and returns its attributes, in one call. */
+  public Map<String, Object> madeKey(long handle, CallSite site) {
     DefaultProviders.used(connection);
-    note("session-key", handle, site);
+    Engine engine = connection.engine();
+    return SoftwareOnlyThreads.isMarked()
+        ? engine.attributes(handle)
+        : engine.newKey(handle, pathOf(site), site.place());
   }
 
-  /** Notes where the program has made any other key, for the findings about it. */
+  /** Notes where the program has made a key that it gets no object for. */
   public void madeKey(Place place) {
     DefaultProviders.used(connection);
     tell(engine -> engine.noteRequest("new-key", 0, 0, place));
@@ -329,11 +332,11 @@ public final class Observer {
   }
 
   private void note(String request, long subject, CallSite site) {
-    tell(
-        engine -> {
-          long path = site.path(Environments.current().judgesEachTest());
-          engine.noteRequest(request, subject, path, site.place());
-        });
+    tell(engine -> engine.noteRequest(request, subject, pathOf(site), site.place()));
+  }
+
+  private static long pathOf(CallSite site) {
+    return site.path(Environments.current().judgesEachTest());
   }
 
   private void tell(Consumer<Engine> message) {

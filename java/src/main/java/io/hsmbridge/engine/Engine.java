@@ -127,13 +127,12 @@ public abstract class Engine {
       attempt(method, MessageReader::nil, key, mechanism, parameter, data, signature);
       return output;
     }
-    byte[] result = attempt(method, MessageReader::bytes, key, mechanism, parameter, data);
     if (output == null) {
-      return ByteBuffer.wrap(result);
+      return ByteBuffer.wrap(
+          attempt(method, MessageReader::bytes, key, mechanism, parameter, data));
     }
-    output.put(result);
-    Arrays.fill(result, (byte) 0);
-    return output;
+    return attempt(
+        method, answer -> output.put(answer.lastBytes()), key, mechanism, parameter, data);
   }
 
   /**
@@ -235,6 +234,19 @@ public abstract class Engine {
     return attempt(Method.IMPORT_KEY, MessageReader::number, template);
   }
 
+  /** Checks the value in a template for {@link #importKey}, without importing it. */
+  public void checkImport(Map<String, Object> template) {
+    attempt(Method.CHECK_IMPORT, MessageReader::nil, template);
+  }
+
+  /**
+   * Returns the attributes of a key that this thread has just made, and notes where; see {@link
+   * #noteRequest}.
+   */
+  public Map<String, Object> newKey(long key, long path, Place place) {
+    return call(Method.NEW_KEY, MessageReader::template, key, path, place.fields());
+  }
+
   /**
    * Imports a software key as a session key for one operation. Private and secret keys need
    * implicit import.
@@ -282,8 +294,9 @@ public abstract class Engine {
     attempt(Method.SET_ATTRIBUTES, MessageReader::nil, key, template);
   }
 
-  public void destroy(long key) {
-    attempt(Method.DESTROY, MessageReader::nil, key);
+  /** Destroys a key, and returns whether it was persistent. */
+  public boolean destroy(long key) {
+    return attempt(Method.DESTROY, MessageReader::flag, key);
   }
 
   /**

@@ -206,10 +206,9 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
           new DestroyFailedException("The " + this + " is destroyed already."));
     }
     try {
-      boolean isLostToLibrary = CallSite.isCalledByLibrary() && isPersistent();
-      connection.engine().destroy(handle);
+      boolean wasPersistent = connection.engine().destroy(handle);
       destroyed = true;
-      if (isLostToLibrary) {
+      if (wasPersistent && CallSite.isCalledByLibrary()) {
         connection.recordFinding("library-deletes-key", "");
       }
       connection.observer().settledEntry(handle);
@@ -217,10 +216,6 @@ public abstract class HsmKey extends KeyWithOrigin implements Key, Destroyable {
       destroyed = e.isMissingKey();
       throw ExceptionMapping.destroy(e);
     }
-  }
-
-  private boolean isPersistent() {
-    return Values.flag(connection.engine().attributes(handle), Attributes.TOKEN);
   }
 
   @Override

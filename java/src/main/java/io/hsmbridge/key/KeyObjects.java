@@ -41,7 +41,8 @@ public final class KeyObjects {
   /** Creates the object for a new key; asks the engine for the key's attributes. */
   public static HsmKey of(Connection connection, long handle) {
     CallSite site = CallSite.current();
-    return KeyOrigin.give(of(connection, handle, attributesOfNew(connection, handle, site)), site);
+    Map<String, Object> attributes = connection.observer().madeKey(handle, site);
+    return KeyOrigin.give(of(connection, handle, attributes), site);
   }
 
   /**
@@ -49,20 +50,9 @@ public final class KeyObjects {
    */
   public static SecretKey ofSecret(Connection connection, long handle, String algorithm) {
     CallSite site = CallSite.current();
-    Map<String, Object> attributes = attributesOfNew(connection, handle, site);
+    Map<String, Object> attributes = connection.observer().madeKey(handle, site);
     return (SecretKey)
         KeyOrigin.give(classes.create(algorithm, connection, handle, attributes), site);
-  }
-
-  private static Map<String, Object> attributesOfNew(
-      Connection connection, long handle, CallSite site) {
-    Map<String, Object> attributes = connection.engine().attributes(handle);
-    if (Boolean.FALSE.equals(attributes.get(Attributes.TOKEN))) {
-      connection.observer().madeSessionKey(handle, site);
-    } else {
-      connection.observer().madeKey(site.place());
-    }
-    return attributes;
   }
 
   /** Creates the object for a key whose attributes are already known. */

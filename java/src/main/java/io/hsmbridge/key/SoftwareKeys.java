@@ -61,6 +61,16 @@ public final class SoftwareKeys {
     return importKey(engine::importForUse, key, attributes);
   }
 
+  /** Lets the engine check a key as it does for an import. */
+  public static void check(Engine engine, Key key) throws InvalidKeyException {
+    ToLongFunction<Map<String, Object>> checker =
+        template -> {
+          engine.checkImport(template);
+          return 0;
+        };
+    importKey(checker, key, Map.of());
+  }
+
   private static long importKey(
       ToLongFunction<Map<String, Object>> importer, Key key, Map<String, Object> attributes)
       throws InvalidKeyException {

@@ -262,7 +262,11 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     }
 
     if (!(otherKey instanceof HsmKey)) {
-      KeyInUse.release(new KeyInUse(connection, "KeyAgreement", otherKey, Map.of()));
+      try {
+        SoftwareKeys.check(connection.engine(), otherKey);
+      } catch (HsmException e) {
+        throw ExceptionMapping.invalidKey(e);
+      }
     }
     return otherKey.getEncoded();
   }
