@@ -49,6 +49,7 @@ _LINGER_SECONDS = 1.0
 _WAIT_SECONDS = 0.1  # a thread that waits for the peer looks this often whether the connection was dropped
 _LOGINS = {"login", "loginAs"}
 _LEAVING = {"logout", "close"}
+_USING_A_KEY = {"sign", "verify", "encrypt", "decrypt", "begin", "whole", "atOnce", "check"}  # the last four are C's
 
 
 class Connection(Peer):
@@ -243,7 +244,7 @@ class Connection(Peer):
         if quick_only and is_slow:
             return True
 
-        refusal = self._refusal_if_shut_out(number, name, is_slow) if self._may_be_shut_out else None
+        refusal = self._refusal_if_shut_out(number, name) if self._may_be_shut_out else None
         if served is None:
             answer, failed = self._answer_hello(number, name, arguments)
         elif method is None:
@@ -283,11 +284,11 @@ class Connection(Peer):
         else:
             self._slow_scores[name] = min(self._slow_scores.get(name, 0) + _SLOW_POINTS, _WORKER_SCORE)
 
-    def _refusal_if_shut_out(self, number: int, name: str, is_slow: bool) -> bytes | None:
+    def _refusal_if_shut_out(self, number: int, name: str) -> bytes | None:
         """Return the refusal of a request if the HSMs no longer let this client connect; it may still leave."""
         entry = self._entry
-        # The quick operations of a user check this themselves, and twice would slow them down.
-        if entry is None or (entry.state.user and not is_slow) or name in _LEAVING:
+        # The use of a key checks this itself, and twice would slow it down.
+        if entry is None or (entry.state.user and name in _USING_A_KEY) or name in _LEAVING:
             return None
 
         try:

@@ -2,17 +2,21 @@
 
 import json
 import shlex
+import ssl
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from bridge.engine import ReturnCode
+from bridge.engine import Attribute, MechanismType, ReturnCode
+from bridge.pkcs11.attributes import long_bytes
+from bridge.pkcs11.constants import Cka
 from bridge.server.client import connect
 from support.cli.command import ADMIN
-from support.client_trees import COMPONENTS, Cluster, Tree, running_cluster
+from support.client_trees import COMPONENTS, PIN, Cluster, Tree, running_cluster
 from support.engine.samples import refused
+from support.server.peer import Peer
 
 _AS_ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}"}
 _ENFORCE = "cluster mtls set-enforcement --level"
@@ -103,6 +107,32 @@ def test_an_open_connection_loses_what_needs_no_login(own_cluster, admin, reques
 
     with refused(ReturnCode.DEVICE_REMOVED, "no client certificate"):
         connect(own_cluster.address, ca=own_cluster.ca)
+
+
+def test_an_open_connection_with_a_login_loses_its_keys_and_the_certificates(own_cluster, admin, request):
+    context = ssl.create_default_context(cafile=own_cluster.ca)
+    context.check_hostname = False
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    is_certificate = (Cka.CLASS, long_bytes(1))
+    fields = ((0x80, long_bytes(0)), (Attribute.TOKEN, b"\x01"), (Attribute.VALUE, b"value"), (0x101, b"subject"))
+
+    peer = Peer.tls(("127.0.0.1", own_cluster.port), context)
+    with peer.open_session(interface="pkcs11", behavior="standard") as program:
+        program.call("login", 1, 1, PIN.encode())
+        certificate = program.call("createObject", 1, (is_certificate, *fields))
+        calls = [
+            ("values", 1, certificate, (Attribute.VALUE,)),
+            ("beginSearch", 1, (is_certificate,)),
+            ("generateKey", 1, (MechanismType.AES_KEY_GEN, None), ((Attribute.VALUE_LEN, long_bytes(32)),)),
+        ]
+        for call in calls:
+            program.call(*call)
+        program.call("endSearch", 1)
+
+        request.getfixturevalue("enforced")
+        for call in calls:
+            with refused(ReturnCode.DEVICE_REMOVED):
+                program.call(*call)
 
 
 @pytest.mark.usefixtures("enforced")
