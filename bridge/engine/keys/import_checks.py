@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import math
 import re
 import secrets
@@ -45,7 +46,12 @@ _PKCS8 = re.compile(rb"\x30%b\x02%b.\x30" % (_LENGTH, _LENGTH), re.DOTALL)
 _X509 = re.compile(rb"\x30%b\x30" % _LENGTH, re.DOTALL)
 """The start of a SubjectPublicKeyInfo."""
 
+_MAX_TESTED_KEYS = 1024
+_MIN_FACTOR = 2**64  # a smaller composite one can pass the test by chance
 _EXPLICIT_CURVE = "that the key spells out"  # stands for a curve's name in a message
+
+_tested_keys: set[bytes] = set()
+"""SHA-256 of the RSA keys that were tested: programs import a software key again for each use."""
 
 _MALFORMED = (ValueError, UnsupportedAlgorithm, InternalError)
 """The errors of ``cryptography`` for a malformed key; the last is for an Ed448 key of a wrong length."""
@@ -97,9 +103,16 @@ def _refuse_by_library_text(message: str) -> None:
 def _parse_private(der: bytes) -> object:
     """Parse and check a private key; an RSA key's size comes first, because signing with a huge one takes long."""
     key = load_private_key(der)
-    if isinstance(key, RSAPrivateKey):
-        _check_size(key)
+    if not isinstance(key, RSAPrivateKey):
+        return key
+
+    _check_size(key)
+    digest = hashlib.sha256(der).digest()
+    if digest not in _tested_keys:
         _check_rsa(key)
+        if len(_tested_keys) >= _MAX_TESTED_KEYS:
+            _tested_keys.clear()
+        _tested_keys.add(digest)
     return key
 
 
@@ -117,8 +130,10 @@ def _check_rsa(key: RSAPrivateKey) -> None:
     q = numbers.q
 
     # First, because OpenSSL must not compute with numbers that do not belong together.
-    if min(p, q) <= 1 or p * q != n or not 1 < e < n or not 1 < d < n or e * d % math.lcm(p - 1, q - 1) != 1:
-        raise ValueError("The numbers are not those of one key.")
+    if min(p, q) < _MIN_FACTOR or p * q != n:
+        raise ValueError("The factors are not those of an RSA modulus.")
+    if not 1 < e < n or not 1 < d < n or e * d % math.lcm(p - 1, q - 1) != 1:
+        raise ValueError("The exponents do not belong together.")
     if numbers.dmp1 != d % (p - 1) or numbers.dmq1 != d % (q - 1) or numbers.iqmp * q % p != 1:
         raise ValueError("The CRT numbers are wrong.")
 

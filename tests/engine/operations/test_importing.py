@@ -2,8 +2,10 @@
 
 import math
 import random
+from itertools import count
 
 import pytest
+from Cryptodome.Util.number import isPrime
 from cryptography.hazmat.primitives.asymmetric import dsa, ec, ed448, ed25519, padding, rsa, x25519
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
@@ -183,9 +185,17 @@ def test_rsa_key_with_a_composite_factor_is_refused_every_time(session):
     assert session.import_key({PRIVATE: rsa_with_factors(has.p, has.q)})
     assert len(composites) > 20
     for composite in composites:
-        for factors in ((composite, has.q), (has.q, composite)):
+        for factors in ((composite, has.q), (has.q, composite)) * 2:
             with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "not a valid"):
                 session.import_key({PRIVATE: rsa_with_factors(*factors)})
+
+
+@pytest.mark.parametrize("factor", [9, 15, 561])
+def test_rsa_key_with_a_tiny_composite_factor_is_refused_although_it_may_sign(session, factor):
+    prime = next(each for each in count(2**1023 // factor + 1) if isPrime(each) and each % 65537 != 1)
+
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "not a valid"):
+        session.import_key({PRIVATE: rsa_with_factors(prime, factor)})
 
 
 @pytest.mark.parametrize("name", ["n", "e", "d", "dmp1", "dmq1", "iqmp"])
