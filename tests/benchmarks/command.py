@@ -59,6 +59,7 @@ def bench(commit: str | None, names: tuple[str, ...], only: str, rounds: int, se
     (_RESULTS / "results.json").write_text(json.dumps(limit_formats.as_json(rows), indent=2))
     if not commit:
         (_RESULTS / "speed.svg").write_text(chart.draw(rows), encoding="utf-8")
+        (_RESULTS / "service.svg").write_text(chart.draw_service(rows), encoding="utf-8")
 
     click.echo(f"\n== Summary after {time.monotonic() - began:.0f} s; the results are in {_RESULTS}")
     click.echo(limit_formats.summary(rows))

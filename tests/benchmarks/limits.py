@@ -122,6 +122,11 @@ EARLIER_COMMIT = {
     **{
         name: [limit.ours for limit in BENCHMARKS[name]] for name in ("provider", "pkcs11", "client_tree", "kms", "xks")
     },
+    "service": [
+        service.operation(name, way)[0]
+        for name in ("envelope round trip", "generate persistent AES", "find among 5,000 keys")
+        for way in service.WAYS
+    ],
     "growth": [growth.command("key list", *size)[0] for size in ((16_000, "keys"), (1000, "users"), (10, "HSMs"))],
     "twin": [twin.init(300)],
     "first_test": [first_test.UNPACKED, first_test.INSTALLED._replace(name="first test, with the command")],

@@ -1,12 +1,13 @@
 """``make bench`` with made-up times: its summary, exit code and chart."""
 
+import re
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 from click.testing import CliRunner, Result
 
-from benchmarks import earlier_commit, kms, limits
+from benchmarks import earlier_commit, kms, limits, service
 from benchmarks.command import bench
 from benchmarks.installation import THIS, Installation
 from benchmarks.tasks import Task
@@ -128,6 +129,19 @@ def test_the_chart_shows_how_many_times_as_fast_the_work_is():
     picture = ElementTree.parse("build/bench/speed.svg")  # noqa: S314 - our own file
     texts = [each.text for each in picture.findall("{*}text")]
     assert texts[-5:] == ["Beside SoftHSM2", "quick & easy", "2.00", "slow", "0.25"]
+
+
+def test_the_chart_of_a_service_has_bars_as_long_for_behind_as_for_ahead(monkeypatch):
+    peer = taking(1.0, service.PEER)
+    work = [taking(20.0, "wrap, socket"), taking(0.05, "unwrap, C")]
+    monkeypatch.setitem(limits.BENCHMARKS, "service", [time_at_most(99, each, peer) for each in work])
+
+    run("service")
+
+    picture = ElementTree.parse("build/bench/service.svg")  # noqa: S314 - our own file
+    bars = [re.findall(r"\d+", each.get("d")) for each in picture.findall("{*}path[@stroke-width]")]
+    assert [int(end) - int(start) for start, _, end in bars] == [-41, 41]
+    assert {"wrap", "0.05", "unwrap", "20"} <= {each.text for each in picture.findall("{*}text")}
 
 
 @pytest.mark.parametrize(
