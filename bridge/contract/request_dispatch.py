@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import logging
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from types import NoneType
 from typing import Any, NamedTuple
 
@@ -178,7 +179,9 @@ def _new_key(context: RequestContext, key: int, path: int, place: Mapping[str, o
 def note_new_key(session: Session, key: int, path: int, place: Place) -> Attributes:
     """Note where a program has made a key, as :meth:`Session.note_request` does, and return the key's attributes."""
     attributes = session.attributes(key)
-    session.note_request(Request.NEW_KEY if attributes[Attribute.TOKEN] else Request.SESSION_KEY, key, path, place)
+    request = Request.NEW_KEY if attributes[Attribute.TOKEN] else Request.SESSION_KEY
+    with suppress(HsmError):  # the key exists, so the program must get it; its next call reports such a failure
+        session.note_request(request, key, path, place)
     return attributes
 
 

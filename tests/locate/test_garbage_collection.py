@@ -13,7 +13,7 @@ from support.short_lived import QUICK_START
 
 ANSWERS = {"attributes": {"CLASS": 4, "KEY_TYPE": 31, "VALUE_LEN": 32}, "export": bytes(32), "random": bytes(9)}
 ANSWERS |= {"generateKey": 1, "importForUse": 1, "importKey": 1, "find": [], "revision": "1"}
-ANSWERS |= {"labels": [], "publicLabels": []}
+ANSWERS |= {"labels": [], "publicLabels": [], "newKey": ANSWERS["attributes"], "destroy": False}
 COMPILED = ("io/hsmbridge/*", "java/security/*", "javax/crypto/*")
 
 

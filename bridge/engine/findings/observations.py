@@ -5,7 +5,6 @@ from __future__ import annotations
 import hmac
 from collections.abc import Iterator
 from enum import StrEnum
-from functools import lru_cache
 from typing import NamedTuple, override
 
 from bridge.engine.findings.places import NOWHERE, Place
@@ -105,7 +104,6 @@ class Observation(NamedTuple):
         return self._replace(key="") if self.key else self
 
 
-@lru_cache(maxsize=256)
 def label_digest(masking_key: bytes, label: str) -> str:
     """Return a name for a key that does not reveal its label to anybody who cannot open the cluster."""
     message = f"label {label}".encode(errors="replace")

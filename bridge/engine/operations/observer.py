@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from functools import cached_property
+from functools import cached_property, lru_cache, partial
 
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.callers import CALLER
@@ -37,6 +37,7 @@ from bridge.engine.state.hsm import State
 from bridge.engine.state.session import SessionState
 
 _OAEP_OF_THE_JDK = "oaep-of-the-jdk"
+_CACHED_LABELS = 16
 
 
 class Observer:
@@ -190,9 +191,14 @@ class Observer:
         kind = obj.key_type.title
         if obj.key_type in (KeyType.RSA, KeyType.EC):
             kind += f" {size_name(obj.attributes)}"
-        digest = label_digest(self.hsm.masker.key, obj.label)
+        digest = self._label_digest(obj.label)
         key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
         return self.observations.key_counter(Observation(operation, kind, key=key))
+
+    @cached_property
+    def _label_digest(self) -> Callable[[str], str]:
+        """A program that makes a key for each record gives them all one label."""
+        return lru_cache(_CACHED_LABELS)(partial(label_digest, self.hsm.masker.key))
 
     @cached_property
     def _tested(self) -> Observation:

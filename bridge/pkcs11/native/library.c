@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* strcasestr */
 #include "library.h"
 #include "settings.h"
+#include "waiting.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -104,6 +105,7 @@ static void reset_in_child(void) {
     library.open = false;
     after_fork();
     make_locks();
+    forget_waiting_threads();
     close_everything();
 }
 

@@ -58,6 +58,10 @@ static bool poll_unless_paused(int socket) {
     return false;
 }
 
+void forget_waiting_threads(void) {
+    waiting_threads = 0;
+}
+
 bool await_answer(int socket) {
     bool is_alone = waiting_threads++ == 0;
     bool has_answer = (is_alone && poll_unless_paused(socket)) || is_ready(socket, ANSWER_MILLISECONDS);

@@ -6,6 +6,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
+from bridge.engine.model.audit import Opcode
+from bridge.store import read_audit
 from provider.jca import (
     EXCEPTIONS,
     HSM,
@@ -246,6 +248,16 @@ def test_desede_and_hmac_keys_get_their_natural_size(jvm, pairs):
         assert key.getAlgorithm() == name
         with clear_extraction(jvm.hsm):
             assert len(value_of(key)) == size
+
+
+def test_the_other_sides_key_is_checked_without_becoming_a_key_of_the_hsm(jvm, account):
+    one = agreement("ECDH", hsm_key(OURS, account.provider), provider=account.provider)
+    before = len(list(read_audit(jvm.home)))
+
+    one.doPhase(peer_key(THEIRS), True)
+    one.generateSecret("GenericSecret")
+
+    assert [record.event.opcode for record in read_audit(jvm.home, before)] == [Opcode.DERIVE_KEY]
 
 
 def test_software_key_is_imported_while_in_use(account):
