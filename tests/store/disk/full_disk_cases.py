@@ -82,7 +82,7 @@ def test_operation_that_cannot_be_audited_is_refused(disk):
     assert verify_audit(home, lambda: None) == 8 + len(sessions)
 
 
-@pytest.mark.parametrize("disk", ["4k", "64k"], indirect=True)
+@pytest.mark.parametrize("disk", ["4k", "48k"], indirect=True)
 def test_home_that_does_not_fit_is_not_created(disk, home):
     taken = backups.take(Cluster(home))
     for create in (new_home, lambda folder: backups.restore(taken, folder, None, lambda *_: None)):
