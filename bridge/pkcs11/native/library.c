@@ -1,7 +1,6 @@
 #define _GNU_SOURCE /* strcasestr */
 #include "library.h"
 #include "settings.h"
-#include "waiting.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -105,7 +104,6 @@ static void reset_in_child(void) {
     library.open = false;
     after_fork();
     make_locks();
-    forget_waiting_threads();
     close_everything();
 }
 

@@ -5,7 +5,6 @@
 #include "process.h"
 #include "release.h"
 #include "settings.h"
-#include "waiting.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -24,6 +23,7 @@ enum {
     REQUEST_HEAD_ELEMENTS = 2, /* number and method */
     ANSWER_ELEMENTS = 3,       /* number, code and result */
     FIXED_HELLO_OPTIONS = 7,
+    ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
     MAX_PROGRAM_NAME = 96,
     MAX_STRICTNESS = 64,
     MAX_RUN_VARIABLES = 2048,
@@ -70,7 +70,9 @@ void forget_daemon_session(Slot *slot) {
 
 /* Reads an answer; returns its code, or CKR_DEVICE_REMOVED if the connection is unusable. */
 static CK_RV read_answer(int socket, Call *call) {
-    if (!await_answer(socket)) {
+    /* Wait in poll: Linux also wakes recv when the daemon reads the request, which costs the daemon a tenth. */
+    struct pollfd state = {.fd = socket, .events = POLLIN};
+    if (poll(&state, 1, ANSWER_MILLISECONDS) == 0) {
         return CKR_DEVICE_REMOVED;
     }
 
