@@ -30,6 +30,36 @@ def further_tests_with(keys: int) -> list[Limit]:
     return [Limit(*with_twin(way, keys)) for way in ("TemporaryHsm", "pytest")]
 
 
+_SERVICE = {
+    "envelope round trip": (25, 23, 28),
+    "generate AES": (19, 18, 16),
+    "wrap": (23, 16, 24),
+    "unwrap": (19, 17, 19),
+    "destroy": (64, 58, 93),
+    "ECDH": (8.2, 6.2, 5.9),
+    "generate P-256": (9.4, 9.1, 5.3),
+    "generate RSA-2048": (1, 1, 1),  # the search for primes takes a random time
+    "import AES": (23, 18, 18),
+    "import RSA-2048": (36, 33, 35),
+    "generate persistent AES": (0.49, 0.54, 0.37),
+    "generate persistent P-256": (0.37, 0.3, 0.29),
+    "destroy persistent": (9.9, 8.5, 9.1),
+    "find among 10 keys": (2.3, 1.7, 1.2),
+    "find among 5,000 keys": (0.01, 0.01, 0.01),
+    "list 10 keys": (1.2, 1.2, 2.1),
+    "list 5,000 keys": (0.098, 0.064, 1.3),
+    "read an attribute": (16, 14, 16),
+    "log in again": (1.4, 0.99, 1.1),
+    "32 random bytes": (23, 19, 29),
+    "sign P-256": (1.8, 0.99, 2.2),
+    "verify P-256": (1.6, 1.2, 2.6),
+    "verify RSA-2048": (2.6, 1.5, 7.2),
+    "decrypt OAEP": (0.96, 0.83, 0.91),
+    "1 MB of AES-CBC": (0.85, 0.47, 1.1),
+    "1 MB of AES-CTR": (7.5, 2.3, 9.3),
+}
+"""The most time for each of ``service.WAYS``, divided by that of SoftHSM2."""
+
 BY_DEFAULT = {
     "engine": [
         time_at_most(1.4, engine.P256, engine.PLAIN_P256),
@@ -38,7 +68,7 @@ BY_DEFAULT = {
     "provider": [
         time_at_most(0.75, *operation(Case("p256-sign", 32), "in-process", "softhsm2")),
         time_at_most(0.75, *operation(Case("rsa2048-sign", 32), "in-process", "softhsm2")),
-        time_at_most(1.43, *operation(Case("p256-sign", 32), "socket", "softhsm2")),
+        time_at_most(1.4, *operation(Case("p256-sign", 32), "socket", "softhsm2")),
         time_at_most(0.8, *operation(Case("rsa2048-sign", 32), "socket", "softhsm2")),
         time_at_most(1.3, *operation(Case("rsa2048-sign", 32), "in-process", "cryptography")),
         rate_at_least(1.0, *operation(Case("p256-sign", 32, threads=8), "in-process", "softhsm2")),
@@ -47,15 +77,15 @@ BY_DEFAULT = {
         time_at_most(1.15, *operation(Case("aes256-gcm", 1024), "in-process", "softhsm2")),
         time_at_most(1.05, *operation(Case("aes256-gcm", 16_000), "in-process", "softhsm2")),
         time_at_most(1.85, *operation(Case("aes256-cbc", 64 * MIB), "in-process", "softhsm2")),
-        time_at_most(2.7, *operation(Case("aes256-ctr", 64 * MIB), "in-process", "softhsm2")),
+        time_at_most(2.6, *operation(Case("aes256-ctr", 64 * MIB), "in-process", "softhsm2")),
         time_at_most(1.1, *operation(Case("hmac-sha256", 1024), "in-process", "softhsm2")),
         rate_at_least(0.6, *operation(Case("p256-sign", 32, threads=8), "socket", "softhsm2")),
         rate_at_least(0.6, *operation(Case("rsa2048-sign", 32, threads=8), "socket", "openssl")),
         time_at_most(1.65, *lookup(16_000, 100)),
         Limit(*opening(16_000, 100), bound=5.0, in_seconds=True),
-        time_at_most(1.45, *jarsigner(1000)),
+        time_at_most(1.3, *jarsigner(1000)),
         time_at_most(2.1, *larger_jar(5000, 1000)),
-        time_at_most(1.65, *jarsigner(10)),
+        time_at_most(1.55, *jarsigner(10)),
         time_at_most(2.0, *keytool_list()),
     ],
     "pkcs11": [
@@ -65,8 +95,12 @@ BY_DEFAULT = {
         rate_at_least(1.2, *pkcs11.signing("rsa2048-sign", threads=8)),
     ],
     "service": [
-        *(Limit(*service.operation(name, way)) for name in service.OPERATIONS for way in service.WAYS),
-        Limit(*service.command("keys")),
+        *(
+            time_at_most(bound, *service.operation(name, way))
+            for name in service.OPERATIONS
+            for way, bound in zip(service.WAYS, _SERVICE[name], strict=True)
+        ),
+        time_at_most(40, *service.command("keys")),
     ],
     "client_tree": [
         rate_at_least(0.28, *client_tree.signing("p256-sign")),
