@@ -8,8 +8,9 @@ from bridge import __version__
 from bridge.jvm import jar_path
 from junit import runs
 from support.docs.messages import quoted
+from support.needs import needs
 
-pytestmark = pytest.mark.programs
+pytestmark = needs("mvn")
 
 RELEASE = "io/hsmbridge/engine/Release.class"
 OTHER = "9" * len(__version__)
