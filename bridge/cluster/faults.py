@@ -14,12 +14,8 @@ from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.state.membership import ALL, Faults
 
-_ALWAYS_WORK = frozenset(
-    {
-        *("logout", "close", "record_end"),
-        *("check_use", "check_generation", "check_import", "make_iv", "attributes", "info", "revision"),
-    }
-)
+_ENDING_A_SESSION = {"logout", "close", "record_end"}
+_DONE_BY_THE_CLIENT = {"check_use", "check_generation", "check_import", "make_iv", "attributes", "info", "revision"}
 
 
 def with_faults(
@@ -61,7 +57,7 @@ def with_faults(
 
 def can_have_faults(name: str) -> bool:
     """Return False for the end of a session, and for operations that AWS's client does without the HSM."""
-    return name not in _ALWAYS_WORK
+    return name not in _ENDING_A_SESSION and name not in _DONE_BY_THE_CLIENT
 
 
 def _count_file(hsm: Hsm, home: Path) -> Path:
