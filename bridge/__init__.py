@@ -1,3 +1,3 @@
 # An emulated AWS CloudHSM whose keys are used from Java.
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"

@@ -42,7 +42,7 @@
     <dependency>
       <groupId>io.hsmbridge</groupId>
       <artifactId>hsmbridge-junit</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

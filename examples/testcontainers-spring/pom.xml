@@ -16,7 +16,7 @@
   <version>1.0</version>
 
   <properties>
-    <hsmbridge.version>0.8.0</hsmbridge.version>
+    <hsmbridge.version>0.9.0</hsmbridge.version>
   </properties>
 
   <repositories>

@@ -11,7 +11,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <hsmbridge.version>0.8.0</hsmbridge.version>
+    <hsmbridge.version>0.9.0</hsmbridge.version>
   </properties>
 
   <repositories>

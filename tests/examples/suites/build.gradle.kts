@@ -11,7 +11,7 @@ repositories {
 
 dependencies {
   implementation("com.amazonaws:cloudhsm:5.18.0-stand-in")
-  testFixturesApi("io.hsmbridge:hsmbridge-junit:0.8.0")
+  testFixturesApi("io.hsmbridge:hsmbridge-junit:0.9.0")
 }
 
 testing.suites {

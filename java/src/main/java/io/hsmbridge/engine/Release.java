@@ -12,7 +12,7 @@ import java.util.Objects;
 public final class Release {
 
   /** This jar's version. Its manifest is out of reach in a module, and in a shaded jar. */
-  public static final String VERSION = "0.8.0";
+  public static final String VERSION = "0.9.0";
 
   /** The number that the parts compare. */
   public static final long PROTOCOL = Long.parseLong(Rules.get("release.protocol"));
