@@ -22,7 +22,7 @@ _PAGE_SIZE = 10
 
 key = group(
     "key",
-    "Make, use and manage keys.",
+    "Make, change and delete keys, with JSON output.",
     key_generate.symmetric,
     key_generate.pair,
     key_wrap.wrap,
@@ -113,7 +113,7 @@ def set_attribute(
 ) -> object:
     """Change an attribute of a key.
 
-    Only an admin can set trusted, on anybody's key. The owner changes the other attributes.
+    Only an admin can set trusted, on anybody's key: add --as-admin. The owner changes the other attributes.
 
     You can set wrap-template and unwrap-template only while they are empty. Write NAME=VALUE,NAME=VALUE; AWS does not
     document its notation. In a new key's --attributes, write unwrap-template=NAME=VALUE,NAME=VALUE.

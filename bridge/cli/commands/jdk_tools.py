@@ -46,7 +46,7 @@ class JdkTool(click.Command):
             f"{summary}: same arguments and output.\n\n{text}\n\n"
             f"`hsmbridge {name} -help` shows the tool's own help. Without HSM_USER and HSM_PASSWORD, it uses the kept "
             "login, or prompts on a terminal. "
-            "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
+            "Put hsmbridge's own options, --as-aws and --aws-limits, before the other arguments."
         )
         epilog = environment(*AS_CRYPTO_USER, *variables, "HSMBRIDGE_APPROVAL_FILE", "JAVA_HOME")
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
@@ -189,8 +189,8 @@ Example:
 java = JdkTool(
     "java",
     "Run a Java program with the provider registered",
-    """Unlike plain java, it puts two more jars on the class path, enables native access, and has no -splash. The main
-thread's stack is at most `ulimit -s`. A security manager must grant all permissions to the provider and to JPype.
+    """Take it to try a program quickly: it adds the provider's jar, and needs no daemon and no variables. To see
+whether a program starts in production, take plain java, where it must register the provider and log in by itself.
 
 Example:
   hsmbridge java -cp classes com.example.Main

@@ -26,7 +26,7 @@ COMMANDS = {
     "cluster": Verb("cloudhsm_cli.cluster:cluster", "Manage the cluster, its HSMs and mutual TLS."),
     "user": Verb("cloudhsm_cli.user:user", "Manage users."),
     "quorum": Verb("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
-    "key": Verb("cloudhsm_cli.key:key", "Make, use and manage keys."),
+    "key": Verb("cloudhsm_cli.key:key", "Make, change and delete keys, with JSON output."),
     "crypto": Verb("cloudhsm_cli.crypto:crypto", "Sign and verify."),
 }
 """The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
@@ -39,12 +39,10 @@ GROUPS = {
         "jarsigner": Verb("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
     },
     "Keys, certificates and the HSM": {
-        "keys": Verb("commands.keys:keys", "List your keys in a table; `key list` prints JSON."),
+        "keys": Verb("commands.keys:keys", "Show your keys in a table; `key` changes them."),
         "update": Verb("commands.update.command:update", "Bring a home up to hsmbridge.properties."),
         "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
-        "certificate": Verb(
-            "commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."
-        ),
+        "certificate": Verb("commands.certificate:certificate", "Certify a key in the HSM, such as a signing key."),
         "status": Verb("commands.status:status", "Show which HSM is used, and whether its daemon runs."),
         "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
         "strict": Verb("commands.strict:strict", "Show or change whether a home refuses what AWS refuses."),
@@ -54,7 +52,7 @@ GROUPS = {
         "java": Verb("commands.jdk_tools:java", "Run a Java program with the provider registered."),
         "jar": Verb("commands.jdk_tools:jar", "Print the path of the provider's jar."),
         "serve": Verb("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
-        "certs": Verb("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
+        "certs": Verb("commands.certs:certs", "Set up TLS between the daemon and remote programs."),
         "report": Verb("commands.report:report", "Show whether your tests would pass in production."),
         "fault": Verb("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
         "temporary": Verb("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),

@@ -254,11 +254,23 @@ def _refused_change(obj: HsmObject, attribute: Attribute, value: Value, rule: Ch
     if isinstance(value, bool):
         shown = str(value).lower()
 
-    return HsmError(
-        ReturnCode.ATTRIBUTE_READ_ONLY,
+    message = (
         f"Attribute {name} cannot be set to the value {shown} by the user for this operation: "
-        f"on {obj} it changes {rule.value}.",
+        f"on {obj} it changes {rule.value}."
     )
+    if rule is Change.BY_ADMIN:
+        message += f" {how_to_set_trusted(obj, shown)}"
+    return HsmError(ReturnCode.ATTRIBUTE_READ_ONLY, message)
+
+
+def how_to_set_trusted(key: HsmObject, value: str = "true") -> str:
+    """Return a sentence on how an admin changes ``TRUSTED`` of a key."""
+    # A command does not see the session keys of a program.
+    if Attribute.TOKEN not in key.allowed:
+        return "An admin can mark only a persistent key as trusted, so create it with TOKEN true."
+
+    command = f"hsmbridge key set-attribute --filter key-reference=0x{key.handle:016x} --name trusted --value {value}"
+    return f"Run `{command} --as-admin`; with AWS, an admin does that in cloudhsm-cli."
 
 
 def class_name(object_class: ObjectClass) -> str:

@@ -19,7 +19,7 @@ from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.quorum import NO_QUORUM, Approval, KeyQuorum, Service
 from bridge.engine.model.settings import Settings
-from bridge.engine.model.templates import UNWRAPPED, apply_template, derived_provenance
+from bridge.engine.model.templates import UNWRAPPED, apply_template, derived_provenance, how_to_set_trusted
 from bridge.engine.operations.approvals import with_approvals
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
@@ -317,8 +317,7 @@ def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
     if Attribute.WRAP_WITH_TRUSTED in obj.allowed and Attribute.TRUSTED not in wrapping.allowed:
         raise HsmError(
             ReturnCode.KEY_NOT_WRAPPABLE,
-            f"WRAP_WITH_TRUSTED of {obj} is true, and {wrapping} is not trusted: "
-            "an admin sets TRUSTED on wrapping keys.",
+            f"WRAP_WITH_TRUSTED of {obj} is true, and {wrapping} is not trusted. {how_to_set_trusted(wrapping)}",
         )
 
     for attribute, value in template(wrapping.attributes, Attribute.WRAP_TEMPLATE):

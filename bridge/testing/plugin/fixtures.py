@@ -57,9 +57,8 @@ def cloudhsm(_cloudhsm_of_test: TestHsm) -> TestHsm:
     files. The library is among them only if a line has ``pkcs11`` in its key, because it takes a daemon. Modules and
     fixtures of a wider scope then have the variables too, and the keys that they create last as long as they do.
 
-    The marker ``cloudhsm`` alone also gives an HSM, unless the test, a fixture or conftest.py sets HSMBRIDGE_HOME.
-    That home then applies, needs its own login variables, and is not judged. A home under your own XDG_DATA_HOME or
-    HOME applies only if conftest.py or a fixture of a wider scope has created it.
+    A test with only the marker ``cloudhsm`` gets this HSM too, unless your conftest.py or fixtures have chosen a home
+    of their own. See "Which HSM a test gets" in docs/reference/pytest.md.
     """
     return _cloudhsm_of_test
 
@@ -168,10 +167,8 @@ def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TestHsm) -> Iter
     the same cluster. A forgotten ``login`` goes unnoticed if the class takes the fixture's provider, or runs in another
     process.
 
-    If you start the JVM yourself, leave AWS's jar off its class path. The plugin adds hsmbridge's jar and
-    ``cloudhsm_classpath``. This provider replaces one that you have registered, until the test ends. The marker
-    ``cloudhsm`` does so too, unless you have chosen an HSM with ``bridge.jvm.start(home)`` or a system property.
-    A provider object that your fixture has kept stays with its own HSM, and is not judged.
+    If you start the JVM yourself, leave AWS's jar off its class path. Until the test ends, this provider replaces one
+    that you have registered. See "Your own JVM" in docs/reference/pytest.md.
     """
     from bridge.testing.plugin import jvm, jvm_loan, project
 

@@ -51,6 +51,15 @@ def test_as_admin_logs_in_as_the_admin(cli, session):
     assert session.attributes(handle)[Attribute.TRUSTED] is True
 
 
+def test_the_refusal_to_set_trusted_has_a_command_that_works(cli, session):
+    handle = new_aes(session, TOKEN=True, LABEL="kek")
+    refusal = cli.refused("key set-attribute --filter attr.label=kek --name trusted --value true")
+
+    cli.ok(refusal.split("`")[1].removeprefix("hsmbridge "))
+
+    assert session.attributes(handle)[Attribute.TRUSTED] is True
+
+
 def test_label_that_looks_like_an_attribute_is_quoted_unchanged(cli, session):
     new_aes(session, TOKEN=True, LABEL="SIGN")
     assert "on key 'SIGN' (" in cli.refused("key set-attribute --filter attr.label=SIGN --name key-type --value rsa")

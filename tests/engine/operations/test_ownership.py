@@ -66,8 +66,13 @@ def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session, admin):
     admin.set_attributes(wrapping, {Attribute.TRUSTED: True})
     assert len(session.wrap(wrapping, NO_PAD, payload)) == 40
     admin.set_attributes(wrapping, {Attribute.TRUSTED: False})
-    with refused(ReturnCode.KEY_NOT_WRAPPABLE, "WRAP_WITH_TRUSTED", "'wrapping'", "admin"):
+    with refused(ReturnCode.KEY_NOT_WRAPPABLE, "WRAP_WITH_TRUSTED", "'wrapping'", "--as-admin"):
         session.wrap(wrapping, NO_PAD, payload)
+
+
+def test_a_session_key_gets_no_command_that_could_not_find_it(session):
+    with refused(ReturnCode.KEY_NOT_WRAPPABLE, "only a persistent key", "TOKEN"):
+        session.wrap(new_aes(session), NO_PAD, new_aes(session, WRAP_WITH_TRUSTED=True))
 
 
 def test_only_an_admin_changes_settings(hsm, session, admin):
