@@ -83,7 +83,8 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="has a policy of over 6,144 characters for a user, 10,240 for a role or 2,048 for a role's trust policy",
         at_aws="LimitExceeded",
-        remedy="Shorten it here. In production, attach several policies, or ask for a higher quota of trust policies",
+        remedy="Shorten it for hsmbridge. In production, attach several policies, or ask for a higher quota of "
+        "trust policies",
         source=iam_guide("reference_iam-quotas"),
     ),
     FindingRule(
