@@ -168,7 +168,7 @@ def compile_sources(root: Path, classes: Path, part: Part) -> None:
 
 
 def _mark_as_bridge(class_file: bytes) -> bytes:
-    """Flag a class's forwarding method as a synthetic bridge, which Java's syntax cannot say. So does build.gradle."""
+    """Flag a class's forwarding method as a synthetic bridge, as synthetic_bridge.gradle does. Java cannot say that."""
     return _FORWARDING_METHOD.sub(_PUBLIC_SYNTHETIC_BRIDGE, class_file)
 
 
