@@ -1,4 +1,4 @@
-"""The tables of docs/java/attributes.md. ``python -m docs.attribute_tables`` prints them, with ``PYTHONPATH=tests``."""
+"""The tables of docs/reference/attributes.md. ``PYTHONPATH=tests python -m docs.attribute_tables`` prints them."""
 
 import re
 from collections.abc import Callable

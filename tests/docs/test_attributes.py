@@ -1,4 +1,4 @@
-"""The tables of docs/java/attributes.md are complete, and agree with the engine."""
+"""The tables of docs/reference/attributes.md are complete, and agree with the engine."""
 
 import pytest
 
@@ -6,7 +6,7 @@ from bridge.engine import Attribute
 from docs.attribute_tables import INTERNAL, JAVA_CONSTANTS, MEANINGS, table_of_defaults, table_of_names
 from support.docs.pages import text_of
 
-PAGE = text_of("docs/java/attributes.md")
+PAGE = text_of("docs/reference/attributes.md")
 
 
 @pytest.mark.parametrize("table", [table_of_defaults, table_of_names])

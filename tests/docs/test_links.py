@@ -36,8 +36,8 @@ def test_messages_and_comments_name_pages_that_exist():
     assert named - set(PAGES) == set()
 
 
-@pytest.mark.parametrize("page", ["docs/development/architecture.md", "CONTRIBUTING.md"])
+@pytest.mark.parametrize("page", ["architecture", "building", "ci", "tests", "writing"])
 def test_named_source_files_exist(page):
-    paths = re.findall(r"`((?:bridge|tests)/[\w/.]+)`", (ROOT / page).read_text())
-    assert len(paths) > 5
+    paths = re.findall(r"`((?:bridge|java|tests)/[\w/.]+)`", text_of(f"docs/development/{page}.md"))
+    assert paths != []
     assert [path for path in paths if not (ROOT / path).exists()] == []

@@ -1,4 +1,4 @@
-"""The example of pytest.md that needs python-pkcs11, which the rest of that page does not install."""
+"""The example of docs/reference/pytest.md, which needs python-pkcs11."""
 
 import subprocess
 import sys

@@ -96,7 +96,7 @@ def read(path: Path) -> Fact:
     source = _SOURCE.fullmatch(head.get("source", ""))
     needs = set(filter(None, head.get("needs", "").split(", ")))
     if source is None or not needs <= {_PERSISTENT, _NON_FIPS}:
-        raise Malformed(f"{path} must say what AWS does, its source and its output, as CONTRIBUTING.md describes.")
+        raise Malformed(f"{path} must say what AWS does, its source and its output: see docs/development/tests.md.")
 
     return Fact(
         path,

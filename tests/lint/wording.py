@@ -1,4 +1,4 @@
-"""The rules of CONTRIBUTING.md for pages that a program can check."""
+"""The rules of docs/development/writing.md for pages that a program can check."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""A plugin of pytest that sorts the tests into the suites of CONTRIBUTING.md, and shares them out among workers."""
+"""A plugin of pytest that sorts the tests into the suites of docs/development/tests.md, and among the workers."""
 
 import pytest
 

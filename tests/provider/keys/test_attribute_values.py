@@ -1,4 +1,4 @@
-"""A wrong or missing value of an attribute names the constants that work, and so does the guide."""
+"""A wrong or missing value of an attribute names the constants that work, and so does the manual."""
 
 import re
 from pathlib import Path
@@ -12,7 +12,7 @@ from provider.maps import PROVIDER, attributes, choice, pair_attributes, secret_
 
 ADD_ATTRIBUTE = "com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException"
 INVALID_SPEC = "java.security.spec.InvalidKeySpecException"
-GUIDE = Path(__file__).parents[3] / "docs/java/attributes.md"
+PAGE = Path(__file__).parents[3] / "docs/reference/attributes.md"
 CONSTANT = re.compile(r"\b(?:EcParams|KeyType|ObjectClassType|MldsaAlgorithm)\.\w+")
 P256 = "EcParams.EC_CURVE_PRIME256 (secp256r1)"
 
@@ -66,10 +66,10 @@ def test_each_named_type_and_class_works_in_a_search(attribute, count):
 
 
 @pytest.mark.parametrize("attribute", ["EC_PARAMS", "KEY_TYPE", "OBJECT_CLASS", "MLDSA_ALGORITHM"])
-def test_the_guide_has_the_same_constants_and_none_that_aws_lacks(attribute):
+def test_the_manual_has_the_same_constants_and_none_that_aws_lacks(attribute):
     message = message_for(attribute)
 
-    assert set(CONSTANT.findall(message)) <= set(CONSTANT.findall(GUIDE.read_text("utf-8")))
+    assert set(CONSTANT.findall(message)) <= set(CONSTANT.findall(PAGE.read_text("utf-8")))
     assert not re.search("EDWARDS|224|ED25519", message)
 
 

@@ -1,4 +1,4 @@
-"""The manual's pages and their fenced blocks. CONTRIBUTING.md explains the marks that say how a block is tested."""
+"""The manual's pages and their fenced blocks. docs/development/writing.md explains a block's marks."""
 
 import re
 from dataclasses import dataclass
