@@ -16,7 +16,6 @@ services:
       HSMBRIDGE_HOST: hsm
       HSMBRIDGE_CLIENT: /client
       HSMBRIDGE_CLUSTER_ID: cluster-abcdefghijk
-      HSMBRIDGE_HSMS: "2"
       HSMBRIDGE_CA_CERT: /test-ca.crt
       HSMBRIDGE_CA_KEY: /test-ca.key
       HSM_USER: signer

@@ -3,6 +3,7 @@
 import ast
 import shutil
 import subprocess
+import sys
 from functools import cache
 
 import pytest
@@ -48,3 +49,11 @@ def test_a_shell_outside_the_virtual_environment_lacks_the_command(tmp_path):
     ran = subprocess.run(shell, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=False)
 
     quoted("command not found").assert_in(ran.stderr)
+
+
+def test_python_has_no_package_of_the_commands_name(tmp_path):
+    python = [sys.executable, "-c", "import hsmbridge"]
+
+    ran = subprocess.run(python, cwd=tmp_path, capture_output=True, text=True, check=False)
+
+    quoted("No module named 'hsmbridge'").assert_in(ran.stderr)
