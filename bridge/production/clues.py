@@ -36,7 +36,7 @@ _WORDS: Mapping[str, _Words] = {
     ),
     ClueKind.MESSAGE: _Words(""),
     ClueKind.NO_BYTES: _Words(
-        "A key that stays in the HSM was asked for its bytes or secret numbers, and gave none.",
+        "A key in the HSM was asked for its bytes or secret numbers, and gave none.",
         "Use the key object as it is: do not convert or copy it",
     ),
     ClueKind.NO_CERTIFICATE: _Words(

@@ -36,7 +36,7 @@ def test_messages_and_comments_name_pages_that_exist():
     assert named - set(PAGES) == set()
 
 
-@pytest.mark.parametrize("page", ["architecture", "building", "ci", "tests", "writing"])
+@pytest.mark.parametrize("page", ["architecture", "building", "ci", "tests", "writing", "../../CONTRIBUTING"])
 def test_named_source_files_exist(page):
     paths = re.findall(r"`((?:bridge|java|tests)/[\w/.]+)`", text_of(f"docs/development/{page}.md"))
     assert paths != []

@@ -22,4 +22,5 @@ def test_the_line_accepts_the_finding_for_its_class_and_no_other():
         refused = follower.types(f"! {RUN.format('Other')}", "! hsmbridge report --check")
 
     assert "Signed with 64 bytes" in accepted
+    assert "Signed with" not in refused
     assert "at Other.main" in refused

@@ -209,6 +209,26 @@ def test_keytool_renews_a_certificate_with_a_ca(follower, keytool):
     assert objections(home_of(follower)) == {}
 
 
+def test_a_piped_job_signs_with_a_key_that_it_imports():
+    job, *_ = steps("docs/java/sign-in-ci.md")
+    script = re.sub(r"(?s)# The rotation.*?\n\n", "", job.block.text)
+    script = script.replace("new_key release\n", block("import-in-ci").text)
+
+    with reader() as runner:
+        (runner.folder / "job.sh").write_text(script)
+        output = runner.types(
+            "export HSMBRIDGE_SOURCE_PASSWORD=from-the-secrets",
+            "keytool -genkeypair -alias kept -keyalg RSA -dname CN=kept -keystore test-key.p12"
+            " -storepass:env HSMBRIDGE_SOURCE_PASSWORD",
+            "jar --create --file app.jar job.sh",
+            "cat job.sh | bash -s app.jar",
+            "jarsigner -verify -verbose signed-before.jar",
+        )
+
+    assert "Nothing was used that AWS is known to refuse." in output
+    assert 'Signed by "CN=kept"' in output
+
+
 @pytest.mark.builds
 @pytest.mark.parametrize("file", GRADLE_FILES)
 def test_gradle_signs_without_a_password_in_its_arguments_or_log(gradle_user, file):

@@ -116,12 +116,11 @@ def set_attribute(
     Only an admin can set trusted, on anybody's key: add --as-admin. The owner changes the other attributes.
 
     You can set wrap-template and unwrap-template only while they are empty. Write NAME=VALUE,NAME=VALUE; AWS does not
-    document its notation. In a new key's --attributes, write unwrap-template=NAME=VALUE,NAME=VALUE.
+    document its notation.
 
     Example:
       hsmbridge key set-attribute --filter attr.label=signer --name label --value old-signer
-      CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:... hsmbridge key set-attribute \\
-          --filter attr.label=kek --name trusted --value true
+      hsmbridge key set-attribute --as-admin --filter attr.label=kek --name trusted --value true
     """
     attribute, new = parse_value(name, value)
     role = Role.ADMIN if as_admin else Role.CRYPTO_USER

@@ -269,8 +269,9 @@ def how_to_set_trusted(key: HsmObject, value: str = "true") -> str:
     if Attribute.TOKEN not in key.allowed:
         return "An admin can mark only a persistent key as trusted, so create it with TOKEN true."
 
-    command = f"hsmbridge key set-attribute --filter key-reference=0x{key.handle:016x} --name trusted --value {value}"
-    return f"Run `{command} --as-admin`; with AWS, an admin does that in cloudhsm-cli."
+    # Without the key's reference: if the command is pasted for another home, that would name another key.
+    command = f"hsmbridge key set-attribute --as-admin --filter attr.label=LABEL --name trusted --value {value}"
+    return f"Run `{command}`; with AWS, an admin does that in cloudhsm-cli. A test declares trusted={value}."
 
 
 def class_name(object_class: ObjectClass) -> str:

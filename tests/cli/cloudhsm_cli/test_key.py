@@ -55,7 +55,7 @@ def test_the_refusal_to_set_trusted_has_a_command_that_works(cli, session):
     handle = new_aes(session, TOKEN=True, LABEL="kek")
     refusal = cli.refused("key set-attribute --filter attr.label=kek --name trusted --value true")
 
-    cli.ok(refusal.split("`")[1].removeprefix("hsmbridge "))
+    cli.ok(refusal.split("`")[1].removeprefix("hsmbridge ").replace("LABEL", "kek"))
 
     assert session.attributes(handle)[Attribute.TRUSTED] is True
 

@@ -257,8 +257,8 @@ RULES = (
         name="null-encoding",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
-        brief="The program asked for the bytes or secret numbers of a key that stays in the HSM, and got null",
-        use="asks for the bytes or secret numbers of a key that stays in the HSM",
+        brief="The program asked for the bytes or secret numbers of a key in the HSM, and got null",
+        use="asks for the bytes or secret numbers of a key in the HSM",
         at_aws="they are null, as with hsmbridge",
         remedy="Pass the `Key` object itself, instead of its bytes. If a library takes only bytes, give it your own "
         "signer or cipher",
