@@ -106,7 +106,7 @@ class HsmGroup(Locking):
         """Return whether a new HSM was opened: its membership may be newer than the list of folders."""
         folders = hsm_folders(self.home)
         for folder in self._hsms.keys() - set(folders):
-            del self._hsms[folder]
+            del self._hsms[folder]  # other threads may still use it, so the garbage collector closes it
 
         errors: dict[Path, HsmError] = {}
         opened = False

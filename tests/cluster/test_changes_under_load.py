@@ -1,5 +1,6 @@
 """Stop, start, add and remove HSMs under the load of eight threads of a plain JVM."""
 
+import gc
 import os
 import random
 import time
@@ -64,6 +65,9 @@ class Owner:
         act, name = self._random.choice(choices)
         act(self._cluster, name)
         self.counts[act.__name__] += 1
+
+        # The collector closes a removed HSM's files. The tests run it so rarely that a thousand would stay open.
+        gc.collect()
 
 
 def assert_no_problems(load: Load, daemon: Daemon) -> None:
