@@ -32,7 +32,7 @@
 
   <build>
     <plugins>
-      <!-- The default of Maven 3.8 is too old for JUnit 5. -->
+      <!-- Surefire must have version 3. This one needs Maven 3.9 or newer. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>

@@ -32,7 +32,7 @@
 
   <build>
     <plugins>
-      <!-- The defaults of Maven 3.8 are too old for modules and JUnit 5. -->
+      <!-- Older releases of these plugins know neither modules nor JUnit 5. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>

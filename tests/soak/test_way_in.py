@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE,
 WITH_A_TWIN = r"""
 docker rm -fv hsm
 docker run -d --name hsm -p 127.0.0.1:4566:4566 -p 127.0.0.1:2223:2223 \
-    -v "$PWD/production:/twin:ro" hsmbridge --twin /twin --as-aws
+    -v "$PWD/production:/twin:ro" hsmbridge --twin /twin
 """
 
 GRADLE_PROJECT = """
@@ -47,6 +47,8 @@ def machine(image: str, tmp_path: Path) -> Iterator[dict[str, str]]:
     """The variables of a machine with Docker, a JDK, Maven and the AWS CLI, which has no endpoint by default."""
     with docker(tmp_path) as variables:
         (tmp_path / "bin/aws").symlink_to(Path(sys.executable).with_name("aws"))
+        if maven := shutil.which("mvn"):  # Debian 12's own is too old for the examples' Surefire
+            (tmp_path / "bin/mvn").symlink_to(maven)
         path = f"{tmp_path}/bin:{find_jdk()}/bin:/usr/sbin:/usr/bin:/sbin:/bin"
         assert shutil.which("hsmbridge", path=path) is None
         try:
@@ -112,9 +114,9 @@ def test_the_container_is_replaced_with_other_options(machine, tmp_path):
 
     lines = paste([START.script, *fips, *twin, *other_port], machine, tmp_path).splitlines()
 
-    assert "FIPS\t2" in lines
+    assert "FIPS\t3" in lines
     assert "payments" in lines
-    assert lines[-2:] == ["http://localhost:4567", "NON_FIPS\t1"]
+    assert lines[-2:] == ["http://localhost:4567", "NON_FIPS\t2"]
 
 
 @needs("iptables", "mvn")
