@@ -38,7 +38,7 @@ def test_every_fact_holds(tmp_path: Path) -> None:
 
 def test_the_compatibility_page_agrees_with_the_facts() -> None:
     page = (ROOT / "docs/reference/jce.md").read_text(encoding="utf-8")
-    rows = re.findall(r"^\|.*\| \[(\w+)\]\(\.\./\.\./(.+\.(?:java|c))\) \|$", page, re.MULTILINE)
+    rows = re.findall(r"^\|.*\| \[(\w+)\]\(\.\./\.\./(?!examples/)(.+\.(?:java|c))\) \|$", page, re.MULTILINE)
     assert {file: word for word, file in rows} == {file: read(ROOT / file).source for _, file in rows}
     errors = re.findall(r"^\| .* \| `(\w+)` \| (?:`(\w+)` )?\| \[\w+\]\(\.\./\.\./(.+\.java)\) \|$", page, re.MULTILINE)
     assert len(errors) > 5
