@@ -72,7 +72,7 @@ def test_a_key_of_cloudhsm_cli_gets_its_certificate_and_a_new_one(engineer):
 
     cannot_sign = engineer.types("certificate request --label release", 1)
     assert "`--private-attributes sign=true`" in cannot_sign
-    engineer.follows(cannot_sign, "key set-attribute")
+    engineer.follows(cannot_sign.replace("LABEL", "release"), "key set-attribute")
     engineer.follows(no_file, "certificate request")
     engineer.gets_reply()
 

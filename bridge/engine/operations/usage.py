@@ -152,7 +152,9 @@ def _how_to_allow(obj: HsmObject, usage: Attribute) -> str:
     )
     # A command does not see the session keys of a program.
     if Attribute.TOKEN in obj.allowed and Attribute.MODIFIABLE in obj.allowed:
-        command = f"hsmbridge key set-attribute --filter key-reference=0x{obj.handle:016x} --name {name} --value true"
+        # Without the key's reference: if the command is pasted for another home, that would name another key.
+        terms = f"attr.label=LABEL attr.class={class_name(obj.object_class).replace(' ', '-')}"
+        command = f"hsmbridge key set-attribute --filter {terms} --name {name} --value true"
         advice += f" Its owner can also change this key: `{command}`."
     return advice
 
