@@ -76,13 +76,13 @@ class Scene:
         self._host()
 
     def _stop(self) -> None:
-        # The daemon may replace it meanwhile; its number may be another process's then, this descriptor never is.
-        process = os.pidfd_open(self._random.choice(self._pids()))
-        signal.pidfd_send_signal(process, signal.SIGSTOP)
+        pid = self._random.choice(self._pids())
+        os.kill(pid, signal.SIGSTOP)
         self._wait()
-        with suppress(ProcessLookupError):
-            signal.pidfd_send_signal(process, signal.SIGCONT)
-        os.close(process)
+        # The daemon may have replaced it meanwhile, and its number may then be another process's.
+        if pid in self._pids():
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
 
     def _fill_disk(self) -> None:
         self._limit_files(COUNTER_BYTES)
