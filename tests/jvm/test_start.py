@@ -97,7 +97,7 @@ print(jpype.JClass("{ATTRIBUTES}.KeyAttributesMap")().put("SIZE", 1).getClass().
 def test_running_jvm_with_the_class_of_aws_is_refused(runner, tmp_path):
     source = tmp_path / "CloudHsmProvider.java"
     source.write_text("package com.amazonaws.cloudhsm.jce.provider; public class CloudHsmProvider {}")
-    subprocess.run([find_jdk() / "bin/javac", "-d", tmp_path, source], check=True)
+    subprocess.run([find_jdk() / "bin/javac", "--release", "17", "-d", tmp_path, source], check=True)
 
     ran = runner.python(f"{PRELUDE}jpype.startJVM(classpath=[{str(tmp_path)!r}]); start()")
 
