@@ -5,7 +5,8 @@ import sys
 
 import pytest
 
-from bridge.jvm import find_jdk, jar_path
+from bridge.jvm import jar_path
+from support.short_lived import compile_java
 
 ATTRIBUTES = "com.amazonaws.cloudhsm.jce.provider.attributes"
 
@@ -50,7 +51,7 @@ def test_running_jvm_gets_the_provider(runner, own_start):
 def compile_map(folder, name, source):
     file = folder / f"{name}.java"
     file.write_text(f"package {ATTRIBUTES}; {source}")
-    subprocess.run([find_jdk() / "bin/javac", "--release", "17", "-cp", jar_path(), "-d", folder, file], check=True)
+    compile_java([file], folder, "--release", "17")
 
 
 @pytest.mark.parametrize("name", ["KeyAttributesMap", "OwnMap"])
@@ -97,7 +98,7 @@ print(jpype.JClass("{ATTRIBUTES}.KeyAttributesMap")().put("SIZE", 1).getClass().
 def test_running_jvm_with_the_class_of_aws_is_refused(runner, tmp_path):
     source = tmp_path / "CloudHsmProvider.java"
     source.write_text("package com.amazonaws.cloudhsm.jce.provider; public class CloudHsmProvider {}")
-    subprocess.run([find_jdk() / "bin/javac", "--release", "17", "-d", tmp_path, source], check=True)
+    compile_java([source], tmp_path)
 
     ran = runner.python(f"{PRELUDE}jpype.startJVM(classpath=[{str(tmp_path)!r}]); start()")
 
