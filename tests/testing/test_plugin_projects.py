@@ -46,7 +46,7 @@ def test_wider_scopes_keep_their_keys_and_their_cluster(output_of):
 
 def test_a_patch_is_lifted_or_named(output_of):
     named = re.findall(r"These patches may have reached the HSM: \S*?(\w+)\. If", output_of("patched"))
-    assert named == ["generate_private_key", "JSONEncoder", "encode"]
+    assert named == ["generate_private_key", "iterencode", "encode"]
 
 
 def test_a_thousand_libraries_need_no_more_files_or_memory(output_of):

@@ -15,6 +15,7 @@ NAMES = [
     "hashlib.sha256",
     "hmac.new",
     "hmac.compare_digest",
+    "json.JSONEncoder",
     "json.dumps",
     "json.loads",
     "os.urandom",
@@ -93,7 +94,8 @@ def test_fails_with_java_in_another_thread(cloudhsm_provider):
 
 
 def test_fails_with_java_and_a_patch_inside_a_library(cloudhsm_provider):
-    with mock.patch("json.JSONEncoder"):
+    # Only the module json calls this method; a name that hsmbridge's code has would be lifted.
+    with mock.patch("json.JSONEncoder.iterencode", side_effect=OSError):
         sign_in_java(cloudhsm_provider)
 
 
