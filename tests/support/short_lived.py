@@ -35,7 +35,7 @@ def compile_java(sources: Path | Iterable[Path], folder: Path, *options: str, li
     """
     files = sources.glob("*.java") if isinstance(sources, Path) else sources
     given = options or ("--release", "17", "-Xlint:all")
-    # Before JDK 23, javac runs each annotation processor that a library brings, and warns that it has found no work.
+    # JDK 17's javac would run a library's annotation processor, and warn that it has found no work.
     javac = [str(find_jdk() / "bin" / "javac"), *for_tool(*QUICK_START), *given, "-proc:none", "-Werror"]
     classpath = ":".join(map(str, [jar_path(), *libraries]))
     subprocess.run([*javac, "-cp", classpath, "-d", str(folder), *sorted(map(str, files))], check=True)
