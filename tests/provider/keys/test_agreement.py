@@ -6,7 +6,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
-from bridge.engine.model.audit import Opcode
+from bridge.engine import Role
+from bridge.engine.model.audit import Actor, Opcode
 from bridge.store import read_audit
 from provider.jca import (
     EXCEPTIONS,
@@ -257,7 +258,10 @@ def test_the_other_sides_key_is_checked_without_becoming_a_key_of_the_hsm(jvm, a
     one.doPhase(peer_key(THEIRS), True)
     one.generateSecret("GenericSecret")
 
-    assert [record.event.opcode for record in read_audit(jvm.home, before)] == [Opcode.DERIVE_KEY]
+    # The JVM's cleaner ends the sessions of earlier tests at any time, so only this user's events count.
+    user = Actor(Role.CRYPTO_USER, account.name)
+    events = [record.event for record in read_audit(jvm.home, before)]
+    assert [event.opcode for event in events if event.actor == user] == [Opcode.DERIVE_KEY]
 
 
 def test_software_key_is_imported_while_in_use(account):
