@@ -229,6 +229,29 @@ def test_a_piped_job_signs_with_a_key_that_it_imports():
     assert 'Signed by "CN=kept"' in output
 
 
+def test_a_later_job_rotates_the_key_in_a_kept_hsm():
+    job, *_ = steps("docs/java/sign-in-ci.md")
+    start, _, *functions, first, rotation, _, report = job.block.text.split("\n\n")
+    common = [start, block("kept-hsm-in-ci").text, *functions]
+
+    with reader() as runner:
+        (runner.folder / "first.sh").write_text("\n".join([*common, first, "verify signed-before.jar", report]))
+        (runner.folder / "later.sh").write_text("\n".join([*common, rotation, report]))
+        output = runner.types(
+            "export HSM_PASSWORD=secret-one HSMBRIDGE_ADMIN_PASSWORD=secret-two",
+            "export HSMBRIDGE_KEYSTORE_PASSWORD=secret-three",
+            "jar --create --file app.jar first.sh && mkdir first later",
+            "(cd first && sh ../first.sh ../app.jar && tar -cf ../kept.tar kept && rm -r kept)",
+            "(cd later && tar -xf ../kept.tar && sh ../later.sh ../app.jar)",
+            "jarsigner -verify -verbose first/signed-before.jar",
+            "jarsigner -verify -verbose later/signed-after.jar",
+        )
+
+    assert output.count("Nothing was used that AWS is known to refuse.") == 2
+    assert re.findall('Signed by "(.*)"', output) == ["CN=release", "CN=release-2"]
+    assert "too open" not in output
+
+
 @pytest.mark.builds
 @pytest.mark.parametrize("file", GRADLE_FILES)
 def test_gradle_signs_without_a_password_in_its_arguments_or_log(gradle_user, file):
