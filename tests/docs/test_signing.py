@@ -242,7 +242,7 @@ def test_a_later_job_rotates_the_key_in_a_kept_hsm():
             "export HSMBRIDGE_KEYSTORE_PASSWORD=secret-three",
             "jar --create --file app.jar first.sh && mkdir first later",
             "(cd first && sh ../first.sh ../app.jar && tar -cf ../kept.tar kept && rm -r kept)",
-            "(cd later && tar -xf ../kept.tar && sh ../later.sh ../app.jar)",
+            "(cd later && tar -xf ../kept.tar && sh ../later.sh ../app.jar 2>&1)",
             "jarsigner -verify -verbose first/signed-before.jar",
             "jarsigner -verify -verbose later/signed-after.jar",
         )
