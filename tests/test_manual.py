@@ -4,6 +4,7 @@ import ast
 import re
 
 from bridge.engine.findings.rules.libraries import LIBRARIES
+from bridge.engine.findings.rules.libraries.remedy import path_of
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.manual import link
 from support.docs.pages import anchors_of
@@ -18,7 +19,7 @@ def linked_pages():
     arguments = [call.args[0] for call in calls if ast.unparse(call.func) == "link"]
     return {
         *(each.value for each in arguments if isinstance(each, ast.Constant)),
-        *(f"{page}#{row.section}" for page, row in LIBRARIES),
+        *(path_of(row.see) for row in LIBRARIES),
         *(rule.manual for rule in FINDINGS.values() if rule.manual),
     }
 

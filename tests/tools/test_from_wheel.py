@@ -99,11 +99,8 @@ def link_of(installed: Path, page: str, **variables: str) -> str:
     return subprocess.check_output([installed / "bin/python", "-Ic", program], env=variables, text=True)
 
 
-@pytest.mark.parametrize(
-    "name", ["libraries", "remedies/tokens", "remedies/tls", "remedies/documents", "remedies/data"]
-)
-def test_a_printed_link_opens_the_wheels_own_page_and_all_that_it_links(installed, name):
-    address = link_of(installed, f"docs/java/{name}.md#section")
+def test_a_printed_link_opens_the_wheels_own_page_and_all_that_it_links(installed):
+    address = link_of(installed, "docs/java/libraries.md#section")
     with urlopen(address) as page:  # noqa: S310
         targets = {urljoin(address, each) for each in re.findall(r"\]\(([^):]+)\)", page.read().decode())}
 

@@ -2,17 +2,15 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from pathlib import Path
 
+from bridge.engine.findings.rules.libraries.remedy import PAGE, path_of
 from bridge.manual import link
-from junit.trials.running import Outcome, Result, Trial
-from support.docs.pages import PAGES, prose_of
-
-PAGE = "docs/java/libraries.md"
-REMEDY_PAGES = [page for page in PAGES if page.startswith("docs/java/remedies/")]
+from junit.trials.running import REMEDIES, Outcome, Result, Trial
+from support.docs.pages import prose_of
 
 _NO_MESSAGES = ("configure-jce ", "keys.load(")
-_FOR_ANY_LIBRARY = "a-library-needs-the-keys-bytes"
+_FOR_ANY_LIBRARY = "#a-library-needs-the-keys-bytes"
 _ONLY_THE_FINDING = "java.lang.AssertionError: This may fail in production."
 
 
@@ -41,9 +39,9 @@ def _assert_shows_finding(trial: Trial, usual: Outcome) -> None:
     assert trial.finding in usual.findings()
     assert trial.finding in shown
     assert re.search(r"Place: .*Test\.java:\d+\)", shown), shown
-    if trial.section:
-        anchor = trial.section if trial.link is None else trial.link or _FOR_ANY_LIBRARY
-        assert link(f"{sections()[anchor].page}#{anchor}") in shown
+    if trial.see:
+        named = trial.see if trial.link is None else trial.link or _FOR_ANY_LIBRARY
+        assert link(path_of(named)) in shown
 
 
 def _assert_works(outcome: Outcome) -> None:
@@ -61,31 +59,32 @@ def check_comparison(name: str, outcomes: Mapping[str, Outcome]) -> None:
 
 
 def check_messages(trials: Sequence[Trial], outcomes: Mapping[str, Outcome]) -> None:
-    """Assert that the trials print each message that their sections quote, which is any code with a blank."""
-    anchors = {trial.section for trial in trials}
-    quoted = {
-        code
-        for anchor, section in sections().items()
-        if anchor in anchors
-        for code in re.findall(r"`([^`]*)`", section.prose)
-        if " " in code and not code.startswith(_NO_MESSAGES)
-    }
+    """Assert that the trials print each message that their remedies quote as a symptom."""
+    quoted = {message for trial in trials if trial.see for message in _messages_in(trial.see)}
     printed = "".join(outcome.trace for outcome in outcomes.values())
 
     assert quoted != set()
     assert {message for message in quoted if message not in printed} == set()
 
 
-class Section(NamedTuple):
-    page: str
-    prose: str
+def _messages_in(see: str) -> list[str]:
+    """Return each piece of code that has a blank."""
+    text = sections()[see] if see.startswith("#") else header_of(REMEDIES / see)["Symptom"]
+    pieces = (marked or in_javadoc for marked, in_javadoc in re.findall(r"`([^`]*)`|\{@code ([^}]*)\}", text))
+    return [code for code in pieces if " " in code and not code.startswith(_NO_MESSAGES)]
 
 
-def sections() -> dict[str, Section]:
-    """Return what stands under each heading of the pages on libraries, by its anchor."""
-    found = {}
-    for page in (*REMEDY_PAGES, PAGE):
-        _, *parts = re.split(r"(?m)^#+ (.*)", prose_of(page))
-        for heading, prose in zip(parts[::2], parts[1::2], strict=True):
-            found[re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")] = Section(page, prose)
-    return found
+def header_of(file: Path) -> dict[str, str]:
+    """Return the labelled parts of a remedy's first comment, each in one line."""
+    text = file.read_text(encoding="utf-8")
+    comment = text.partition("/**")[2].partition("*/")[0] if file.suffix == ".java" else text
+    prose = " ".join(re.sub(r"(?m)^ ?[*#]|</?[bp]>", "", comment).split())
+    _, *parts = re.split(r"\b(Symptom|Reason|Limits): ", prose)
+    return dict(zip(parts[::2], parts[1::2], strict=True))
+
+
+def sections() -> dict[str, str]:
+    """Return what stands under each heading of the manual's page, by its anchor."""
+    _, *parts = re.split(r"(?m)^#+ (.*)", prose_of(PAGE))
+    anchors = ("#" + re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in parts[::2])
+    return dict(zip(anchors, parts[1::2], strict=True))

@@ -42,9 +42,10 @@ class Trial:
         usual: the test of the documented way, as ``Class.method``.
         finding: what hsmbridge says of that way, unless it works.
         remedied: the test with the remedy, which passes; empty if there is no remedy.
-        section: the anchor of the remedy in its group's page, in docs/java/remedies.
+        see: the remedy's file in examples/remedies, or else its section in the manual's page, such as ``#kafka``.
         message: a part of the failure. It is needed where no finding shows that the test fails for the right reason.
-        link: the anchor that the failure names, if the HSM cannot tell this use from another; empty if it has none.
+        link: what the failure names in place of ``see``, if the HSM cannot tell this use from another; empty for the
+            advice for any library.
         is_alone: ``remedied`` has another cluster, and so a JVM of its own.
         options: those of the JVM for ``remedied``, which then has a JVM of its own. ``{remedies}`` is the group's
             folder in examples/remedies.
@@ -57,7 +58,7 @@ class Trial:
     result: Result = Result.WORKS
     finding: str = ""
     remedied: str = ""
-    section: str = ""
+    see: str = ""
     options: tuple[str, ...] = ()
     is_alone: bool = False
     message: str = ""

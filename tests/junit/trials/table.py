@@ -4,9 +4,9 @@ import importlib
 import re
 from pathlib import Path
 
+from bridge.engine.findings.rules.libraries.remedy import PAGE, path_of
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
-from junit.trials.checks import PAGE
 from junit.trials.running import Result, Trial, jars_in
 from support.paths import ROOT
 
@@ -37,12 +37,12 @@ def libraries_of(name: str) -> dict[Trial, str]:
 
 
 def _table(name: str) -> str:
-    return _HEAD + "".join(_row(trial, library, name) for trial, library in libraries_of(name).items())
+    return _HEAD + "".join(_row(trial, library) for trial, library in libraries_of(name).items())
 
 
-def _row(trial: Trial, library: str, name: str) -> str:
+def _row(trial: Trial, library: str) -> str:
     finding = f"[{trial.finding}](../reference/findings.md#{trial.finding})" if trial.finding else ""
-    return f"| {library} | {trial.use} | {_result(trial, name)} | {finding} |\n".replace("|  |", "| |")
+    return f"| {library} | {trial.use} | {_result(trial)} | {finding} |\n".replace("|  |", "| |")
 
 
 def _version(artifact: str, jars: list[Path]) -> str:
@@ -50,12 +50,14 @@ def _version(artifact: str, jars: list[Path]) -> str:
     return version.removesuffix(".Final")
 
 
-def _result(trial: Trial, name: str) -> str:
+def _result(trial: Trial) -> str:
     if trial.result is Result.WORKS:
         return trial.result
     is_habit = trial.result is Result.FAILS and trial.finding and FINDINGS[trial.finding].effect is Effect.HABIT
     words = "harms under load" if is_habit else trial.result
-    return f"{words}: [{'remedy' if trial.remedied else 'no remedy'}](remedies/{name}.md#{trial.section})"
+    if trial.see.startswith("#"):
+        return f"{words}: [{'remedy' if trial.remedied else 'no remedy'}]({trial.see})"
+    return f"{words}: [`{Path(trial.see).name.removesuffix('.java')}`](../../{path_of(trial.see)})"
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ TRIALS = (
         Result.MAY_FAIL,
         finding="provider-by-key-ec",
         remedied="SignerRemedyTest.signsWithTheSameAlgorithms",
-        section="bouncycastle-signers",
+        see="data/HsmContentSigners.java",
     ),
     _bouncy_castle(
         "sign CMS with the provider `BC`",
@@ -38,7 +38,7 @@ TRIALS = (
         Result.FAILS,
         finding="key-in-other-provider",
         remedied="SignerRemedyTest.signsWithTheSameAlgorithms",
-        section="bouncycastle-signers",
+        see="data/HsmContentSigners.java",
     ),
     _bouncy_castle(
         "sign CMS with a salt length of your own for PSS, and the provider `CloudHSM`",
@@ -46,7 +46,7 @@ TRIALS = (
         Result.MAY_FAIL,
         finding="algorithm-parameters",
         remedied="CmsSignatureTest.signsWithAnotherSaltAndNoProvider",
-        section="bouncycastle-signers",
+        see="data/HsmContentSigners.java",
     ),
     _bouncy_castle(
         "issue a certificate and a CSR with RSA or EC, and the provider `CloudHSM`",
@@ -58,7 +58,7 @@ TRIALS = (
         Result.MAY_FAIL,
         finding="provider-by-key-ec",
         remedied="CertificatesTest.issuesWithCloudHsm",
-        section="bouncycastle-signers",
+        see="data/HsmContentSigners.java",
     ),
     _bouncy_castle("decrypt one CMS message with OAEP and AES-CBC", "CmsEnvelopeTest.decryptsOne"),
     _bouncy_castle(
@@ -67,7 +67,7 @@ TRIALS = (
         Result.FAILS,
         finding="session-keys-never-destroyed",
         remedied="CmsNonFipsRemedyTest.decryptsManyWithEitherPadding",
-        section="cms-recipients",
+        see="data/DecryptingRecipient.java",
         is_alone=True,
     ),
     _bouncy_castle(
@@ -76,7 +76,7 @@ TRIALS = (
         Result.FAILS,
         finding="algorithm-parameters",
         remedied="CmsEnvelopeRemedyTest.readsEachCipher",
-        section="cms-with-gcm",
+        see="data/DecryptingRecipient.java",
     ),
     _bouncy_castle(
         "decrypt CMS with the default RSA padding, in FIPS mode",
@@ -84,7 +84,7 @@ TRIALS = (
         Result.FAILS,
         finding="fips-pkcs1-encryption",
         remedied="CmsEnvelopeRemedyTest.sendsOaepWithNoProvider",
-        section="cms-senders",
+        see="data/OaepRecipientInfo.java",
     ),
     _bouncy_castle(
         "encrypt many CMS messages with the provider `CloudHSM`",
@@ -92,7 +92,7 @@ TRIALS = (
         Result.FAILS,
         finding="session-keys-never-destroyed",
         remedied="CmsEnvelopeRemedyTest.sendsOaepWithNoProvider",
-        section="cms-senders",
+        see="data/OaepRecipientInfo.java",
     ),
     *(
         _spring(
@@ -101,7 +101,7 @@ TRIALS = (
             Result.FAILS,
             finding="null-encoding",
             remedied="SpringRemedyTest.aDataKeyReadsWhatItEncryptedBeforeItWasSealed",
-            section="spring-aes-encryptors",
+            see="data/DataKeys.java",
         )
         for encryptor, test in (
             ("AesGcmBytesEncryptor", "encryptsWithGcm"),
@@ -115,7 +115,7 @@ TRIALS = (
         Result.FAILS,
         finding="fips-pkcs1-encryption",
         remedied="SpringRemedyTest.rsaHasSpringsFormatAndLeavesNoKey",
-        section="spring-rsa-encryptors",
+        see="data/OaepEncryptors.java",
     ),
     _tink(
         "import an AES key into a keyset",
@@ -123,10 +123,13 @@ TRIALS = (
         Result.FAILS,
         finding="null-encoding",
         remedied="TinkRemedyTest.encryptsEnvelopes",
-        section="tink",
+        see="data/HsmAead.java",
         link="",
     ),
-    _tink("encrypt a keyset with [your own `Aead`](remedies/data.md#tink)", "TinkRemedyTest.encryptsKeyset"),
+    _tink(
+        "encrypt a keyset with [your own `Aead`](../../examples/remedies/data/HsmAead.java)",
+        "TinkRemedyTest.encryptsKeyset",
+    ),
     _encryption_sdk("encrypt with RSA in `JceMasterKey`", "EncryptionSdkTest.encryptsWithRsa"),
     _encryption_sdk(
         "encrypt with AES in `JceMasterKey`",
@@ -134,7 +137,7 @@ TRIALS = (
         Result.FAILS,
         finding="gcm-iv-not-read",
         remedied="EncryptionSdkRemedyTest.exchangesMessagesWithJceMasterKey",
-        section="aws-encryption-sdk",
+        see="data/HsmMasterKey.java",
     ),
     _encryption_sdk(
         "encrypt with a raw AES keyring",
@@ -142,7 +145,7 @@ TRIALS = (
         Result.FAILS,
         finding="null-encoding",
         remedied="EncryptionSdkRemedyTest.exchangesMessagesWithARawKeyring",
-        section="aws-encryption-sdk",
+        see="data/HsmMasterKey.java",
         link="",
     ),
     _s3(
@@ -151,7 +154,7 @@ TRIALS = (
         Result.FAILS,
         finding="gcm-iv-not-read",
         remedied="S3RemedyTest.exchangesObjectsWithAes",
-        section="s3-encryption-client-with-aes",
+        see="data/HsmAesKeyring.java",
     ),
     _s3(
         "read an object with an RSA pair",
@@ -159,7 +162,7 @@ TRIALS = (
         Result.FAILS,
         finding="unsupported-key",
         remedied="S3RemedyTest.exchangesObjectsWithRsa",
-        section="s3-encryption-client-with-rsa",
+        see="data/HsmRsaKeyring.java",
     ),
 )
 

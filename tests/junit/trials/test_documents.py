@@ -19,7 +19,7 @@ TRIALS = (
         Result.FAILS,
         finding="key-in-other-provider",
         remedied="XmlSigningRemedyTest.jdkSignsTheSame",
-        section="xml-signatures-in-the-jdk",
+        see="documents/HsmSignContext.java",
     ),
     Trial(
         "The JDK's XML signatures",
@@ -29,7 +29,7 @@ TRIALS = (
         Result.FAILS,
         finding="ecdsa-p1363",
         remedied="XmlSigningRemedyTest.jdkSignsTheSame",
-        section="xml-signatures-in-the-jdk",
+        see="documents/HsmSignContext.java",
     ),
     Trial("Santuario", "xmlsec", "sign with RSA", "SantuarioTest.signsWithRsa"),
     Trial(
@@ -40,7 +40,7 @@ TRIALS = (
         Result.FAILS,
         finding="key-in-other-provider",
         remedied="XmlSigningRemedyTest.santuarioSignsTheSame",
-        section="signing-with-santuario",
+        see="documents/HsmXmlSignature.java",
     ),
     Trial(
         "Santuario",
@@ -50,7 +50,7 @@ TRIALS = (
         Result.MAY_FAIL,
         finding="provider-by-key-ec",
         remedied="XmlSigningRemedyTest.santuarioSignsTheSame",
-        section="signing-with-santuario",
+        see="documents/HsmXmlSignature.java",
     ),
     Trial(
         "Santuario",
@@ -59,7 +59,7 @@ TRIALS = (
         "SantuarioTest.signsAStream",
         Result.DELETES,
         finding="library-deletes-key",
-        section="signing-with-santuarios-streaming-code",
+        see="#santuarios-streaming-code",
     ),
     Trial(
         "Santuario",
@@ -69,7 +69,7 @@ TRIALS = (
         Result.FAILS,
         finding="session-keys-never-destroyed",
         remedied="KeyResolverRemedyTest.decryptsLargeDocumentsAndLeavesNoKey",
-        section="decrypting-with-santuario",
+        see="documents/HsmKeyResolver.java",
     ),
     Trial(
         "Santuario",
@@ -79,7 +79,7 @@ TRIALS = (
         Result.FAILS,
         finding="too-much-data",
         remedied="KeyResolverRemedyTest.decryptsLargeDocumentsAndLeavesNoKey",
-        section="decrypting-with-santuario",
+        see="documents/HsmKeyResolver.java",
     ),
     Trial("WSS4J", "wss4j-ws-security-dom", "sign one message with RSA", "Wss4jTest.signsWithRsa"),
     Trial(
@@ -90,7 +90,7 @@ TRIALS = (
         Result.FAILS,
         finding="search-for-each-operation",
         remedied="Wss4jSigningRemedyTest.signsManyMessagesWithoutSearching",
-        section="many-messages-with-wss4j",
+        see="documents/OneKeyMerlin.java",
     ),
     Trial(
         "WSS4J",
@@ -100,7 +100,7 @@ TRIALS = (
         Result.FAILS,
         finding="ecdsa-p1363",
         remedied="Wss4jSigningRemedyTest.signsTheSameWithEc",
-        section="ec-signatures-with-wss4j",
+        see="documents/HsmWsSignature.java",
     ),
     Trial(
         "WSS4J",
@@ -110,7 +110,7 @@ TRIALS = (
         Result.FAILS,
         finding="provider-rule",
         remedied="Wss4jDecryptionRemedyTest.decryptsManyMessagesAndLeavesNoKey",
-        section="decrypting-with-wss4j",
+        see="documents/ContentKeyProvider.java",
     ),
     Trial(
         "PDFBox",
@@ -119,7 +119,7 @@ TRIALS = (
         "PdfBoxTest.signsWithFirstKey",
         Result.FAILS,
         remedied="PdfBoxRemedyTest.signsWithTheNamedKeyAndItsChain",
-        section="signing-with-pdfbox",
+        see="documents/SigningAlias.java",
         message="ClassCastException",
     ),
     Trial(
@@ -129,7 +129,7 @@ TRIALS = (
         "PdfBoxTest.decrypts",
         Result.FAILS,
         remedied="PdfBoxRemedyTest.opensManyFilesAndLeavesNoKey",
-        section="decrypting-with-pdfbox",
+        see="documents/HsmPdfParser.java",
         message="the keystore does not contain the given alias",
     ),
     Trial("DSS", "dss-token", "sign CAdES with RSA", "DssTest.signsWithRsa"),
@@ -141,7 +141,7 @@ TRIALS = (
         Result.FAILS,
         finding="key-in-other-provider",
         remedied="DssRemedyTest.signsTheSameWithRsa",
-        section="signing-with-dss",
+        see="documents/HsmSignatureToken.java",
     ),
     Trial(
         "DSS",
@@ -151,7 +151,7 @@ TRIALS = (
         Result.MAY_FAIL,
         finding="provider-by-key-ec",
         remedied="DssRemedyTest.signsTheSameWithEc",
-        section="signing-with-dss",
+        see="documents/HsmSignatureToken.java",
     ),
 )
 

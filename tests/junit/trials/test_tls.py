@@ -31,13 +31,13 @@ def with_ec_key(library: tuple[str, str], use: str, test: str) -> Trial:
         Result.MAY_FAIL,
         "provider-by-key-ec",
         f"PreferredProviderTest.{test}",
-        "tls-with-an-ec-key",
+        "tls/preferred.security",
         OPTIONS,
     )
 
 
 TRIALS = (
-    Trial(*TOMCAT, "TLS server", "TomcatTest.serves", section="tomcat"),
+    Trial(*TOMCAT, "TLS server", "TomcatTest.serves", see="tls/TomcatJsse.java"),
     Trial(
         *TOMCAT,
         "TLS server with Tomcat Native",
@@ -45,7 +45,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "TomcatNativeRemedyTest.keepsItsSettings",
-        "tomcat",
+        "tls/TomcatJsse.java",
         message='sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"',
     ),
     with_ec_key(TOMCAT, "TLS server, EC key", "tomcat"),
@@ -58,7 +58,7 @@ TRIALS = (
         Result.FAILS,
         "search-for-each-operation",
         "JettyRemedyTest.bearsLoad",
-        "jetty",
+        "tls/HsmSslContextFactory.java",
     ),
     Trial(*KAFKA, "broker, a keystore file with one pair", "KafkaTest.servesWithItsOwnFile"),
     Trial(
@@ -67,7 +67,7 @@ TRIALS = (
         "KafkaTest.servesWithSeveralPairs",
         Result.FAILS,
         remedied="KafkaTest.servesWithItsOwnFile",
-        section="kafka",
+        see="#kafka",
         message="SSL handshake failed",
     ),
     Trial(*APACHE, "TLS client", "ApacheClientTest.showsCertificate"),
@@ -81,7 +81,7 @@ TRIALS = (
         Result.FAILS,
         "key-without-chain",
         "KeyStoreRemedyTest.servesAndCalls",
-        "tls-without-a-keystore-file",
+        "tls/TlsKeyStore.java",
     ),
     Trial(
         *KEY_MANAGER,
@@ -90,7 +90,7 @@ TRIALS = (
         Result.FAILS,
         "search-for-each-operation",
         "KeyStoreRemedyTest.pkixBearsLoad",
-        "the-pkix-key-manager",
+        "tls/TlsKeyStore.java",
     ),
     Trial(
         *NETTY,
@@ -99,7 +99,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "NettyRemedyTest.servesAndCalls",
-        "netty",
+        "tls/NettyJdkTls.java",
     ),
     Trial(*NETTY, f"{BOTH_ENDS}: BoringSSL, RSA `PrivateKey`", "NettyTest.takesRsaKey"),
     with_ec_key(NETTY, f"{BOTH_ENDS}: BoringSSL, EC `PrivateKey`", "nettyWithBoringSsl"),
@@ -111,7 +111,7 @@ TRIALS = (
         Result.FAILS,
         "key-in-other-provider",
         "NettyRemedyTest.servesAndCalls",
-        "netty",
+        "tls/NettyJdkTls.java",
     ),
     Trial(
         *GRPC,
@@ -120,7 +120,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "GrpcWithoutBoringSslTest.takesCredentials",
-        "grpc",
+        "tls/GrpcJdkTls.java",
         OPTIONS,
     ),
     Trial(
@@ -130,7 +130,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "GrpcRemedyTest.servesAndCalls",
-        "grpc",
+        "tls/GrpcJdkTls.java",
     ),
     with_ec_key(GRPC, f"{BOTH_ENDS}: the JDK's TLS, EC key", "grpcWithJdk"),
 )

@@ -28,7 +28,7 @@ TRIALS = (
         Result.FAILS,
         "key-in-other-provider",
         "NimbusRemedyTest.signsAlike",
-        "nimbus-with-ps256-or-es256",
+        "tokens/HsmJwsSigners.java",
     ),
     nimbus(
         "sign ES256",
@@ -36,7 +36,7 @@ TRIALS = (
         Result.MAY_FAIL,
         "provider-by-key-ec",
         "NimbusRemedyTest.signsAlike",
-        "nimbus-with-ps256-or-es256",
+        "tokens/HsmJwsSigners.java",
     ),
     nimbus(
         "publish keys from the keystore",
@@ -44,7 +44,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.loadsAlike",
-        "nimbus-cannot-load-a-jwk",
+        "tokens/HsmJwks.java",
     ),
     nimbus(
         "decrypt RSA-OAEP-256",
@@ -52,7 +52,7 @@ TRIALS = (
         Result.FAILS,
         "session-keys-never-destroyed",
         "NimbusRemedyTest.decryptsRsaAlike",
-        "nimbus-with-rsa-oaep",
+        "tokens/HsmRsaDecrypter.java",
     ),
     nimbus(
         "decrypt ECDH-ES",
@@ -60,12 +60,12 @@ TRIALS = (
         Result.FAILS,
         "ecdh-plain-key",
         "EcdhRemedyTest.decryptsAlikeWithNimbus",
-        "ecdh-es",
+        "tokens/HsmEcdhDecrypter.java",
         is_alone=True,
     ),
     nimbus("decrypt `dir`", "NimbusTest.decryptsDirectly"),
     nimbus(
-        "decrypt A256KW", "NimbusTest.decryptsKeyWrap", Result.FAILS, "null-encoding", "", "tokens-under-an-aes-key"
+        "decrypt A256KW", "NimbusTest.decryptsKeyWrap", Result.FAILS, "null-encoding", "", "#tokens-under-an-aes-key"
     ),
     spring(
         "sign RS256",
@@ -73,7 +73,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.servesTokensAndKeys",
-        "spring-security",
+        "tokens/HsmJwtEncoder.java",
     ),
     spring(
         "sign PS256, ES256 and HS256",
@@ -81,7 +81,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.encodesAlike",
-        "spring-security",
+        "tokens/HsmJwtEncoder.java",
     ),
     server(
         "issue tokens and publish keys",
@@ -89,8 +89,8 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.servesTokensAndKeys",
-        "spring-security",
-        link="nimbus-cannot-load-a-jwk",
+        "tokens/HsmJwtEncoder.java",
+        link="tokens/HsmJwks.java",
     ),
     jjwt("sign RS256", "JjwtTest.signsRs256"),
     jjwt(
@@ -99,7 +99,7 @@ TRIALS = (
         Result.FAILS,
         "key-in-other-provider",
         "JjwtRemedyTest.signsAlike",
-        "jjwt-with-ps256-or-es256",
+        "tokens/HsmJjwt.java",
     ),
     jjwt(
         "sign ES256",
@@ -107,7 +107,7 @@ TRIALS = (
         Result.MAY_FAIL,
         "provider-by-key-ec",
         "JjwtRemedyTest.signsAlike",
-        "jjwt-with-ps256-or-es256",
+        "tokens/HsmJjwt.java",
     ),
     jjwt(
         "sign HS256",
@@ -115,7 +115,7 @@ TRIALS = (
         Result.FAILS,
         "",
         "JjwtRemedyTest.macsAlike",
-        "jjwt-with-hs256",
+        "tokens/HsmJjwtMac.java",
         message="Unable to determine a suitable MAC",
     ),
     jjwt("publish keys", "JjwtTest.publishesKeys"),
@@ -125,7 +125,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "JjwtRemedyTest.decryptsRsaAlike",
-        "jjwt-with-rsa-oaep",
+        "tokens/HsmRsaOaep.java",
     ),
     jjwt(
         "decrypt ECDH-ES",
@@ -133,7 +133,7 @@ TRIALS = (
         Result.FAILS,
         "ecdh-plain-key",
         "EcdhRemedyTest.decryptsAlikeWithJjwt",
-        "ecdh-es",
+        "tokens/HsmEcdhDecrypter.java",
         is_alone=True,
     ),
     jjwt(
@@ -142,8 +142,8 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "",
-        "tokens-under-an-aes-key",
-        link="jjwt-with-rsa-oaep",
+        "#tokens-under-an-aes-key",
+        link="tokens/HsmRsaOaep.java",
     ),
     auth0("sign RS256", "Auth0Test.signsRs256"),
     auth0(
@@ -152,7 +152,7 @@ TRIALS = (
         Result.FAILS,
         "key-in-other-provider",
         "Auth0RemedyTest.signsAlike",
-        "java-jwt-with-ps256",
+        "tokens/HsmSignature.java",
     ),
     auth0(
         "sign ES256",
@@ -160,7 +160,7 @@ TRIALS = (
         Result.MAY_FAIL,
         "provider-by-key-ec",
         "Auth0RemedyTest.signsAlike",
-        "java-jwt-with-es256",
+        "tokens/HsmSignature.java",
     ),
     auth0(
         "sign HS256",
@@ -168,7 +168,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "Auth0RemedyTest.macsAlike",
-        "java-jwt-with-hs256",
+        "tokens/HsmHmac.java",
         link="",
     ),
     jose4j("sign RS256 and HS256", "Jose4jTest.signsRs256AndHs256"),
@@ -178,7 +178,7 @@ TRIALS = (
         Result.FAILS,
         "key-in-other-provider",
         "Jose4jRemedyTest.signsAlike",
-        "jose4j-with-ps256-or-es256",
+        "tokens/HsmJose4j.java",
     ),
     jose4j(
         "sign ES256",
@@ -186,7 +186,7 @@ TRIALS = (
         Result.MAY_FAIL,
         "provider-by-key-ec",
         "Jose4jRemedyTest.signsAlike",
-        "jose4j-with-ps256-or-es256",
+        "tokens/HsmJose4j.java",
     ),
     jose4j("publish keys", "Jose4jTest.publishesKeys"),
     jose4j(
@@ -195,7 +195,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "Jose4jRemedyTest.decryptsRsaAlike",
-        "jose4j-with-rsa-oaep",
+        "tokens/HsmJose4j.java",
     ),
     jose4j(
         "decrypt ECDH-ES",
@@ -203,7 +203,7 @@ TRIALS = (
         Result.FAILS,
         "ecdh-plain-key",
         "EcdhRemedyTest.decryptsAlikeWithJose4j",
-        "ecdh-es",
+        "tokens/HsmEcdhDecrypter.java",
         is_alone=True,
     ),
     jose4j(
@@ -212,8 +212,8 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "",
-        "tokens-under-an-aes-key",
-        link="jose4j-with-rsa-oaep",
+        "#tokens-under-an-aes-key",
+        link="tokens/HsmJose4j.java",
     ),
 )
 
@@ -226,9 +226,13 @@ VARIANTS = (
             Result.FAILS,
             "unsupported-key",
             f"{name}RemedyTest.decryptsRsaAlike",
-            f"{name.lower()}-with-rsa-oaep",
+            f"tokens/{remedy}.java",
         )
-        for library, name in ((nimbus, "Nimbus"), (jjwt, "Jjwt"), (jose4j, "Jose4j"))
+        for library, name, remedy in (
+            (nimbus, "Nimbus", "HsmRsaDecrypter"),
+            (jjwt, "Jjwt", "HsmRsaOaep"),
+            (jose4j, "Jose4j", "HsmJose4j"),
+        )
     ),
     nimbus("JWK.load", "NimbusTest.loadsJwk", Result.FAILS, "null-encoding"),
     nimbus("RSAKey.load", "NimbusTest.loadsRsaKey", Result.FAILS, "null-encoding"),

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 
 from bridge.engine.findings.places import Place
 from bridge.engine.findings.rules.libraries import data, documents, tls, tokens, unknown
-from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy
+from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy, path_of
 from bridge.engine.findings.rules.rule import FindingRule
 from bridge.engine.findings.rules.ways import Way, way_of
 from bridge.manual import link
@@ -13,10 +13,10 @@ from bridge.manual import link
 # Two parts of a package tell its makers, but Apache has many projects.
 _MAKERS = re.compile(r"((?:org\.apache|\w+)\.\w+)[\w.]*")
 
-LIBRARIES: Sequence[tuple[str, LibraryRemedy]] = [
-    (table.PAGE, row) for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
+LIBRARIES: Sequence[LibraryRemedy] = [
+    row for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
 ]
-"""Each row with its page. The first that fits applies, so a library stands before those that it calls."""
+"""The first row that fits applies, so a library stands before those that it calls."""
 
 
 def remedy_at(rule: FindingRule, places: Sequence[Place], details: Collection[str]) -> str:
@@ -37,10 +37,10 @@ def _library_remedy(rule: FindingRule, place: Place, details: Collection[str]) -
         return ""
 
     methods = " ".join(f"{frame.type}.{frame.method}" for frame in (place.library or place.own, place.entry) if frame)
-    for page, row in LIBRARIES:
+    for row in LIBRARIES:
         fits = any(each in methods for each in row.classes) if row.classes else way is Way.LIBRARY
         if fits and rule.name in row.findings and (not row.detail or row.detail in details):
-            return f"{_way_to(row, place)}{row.remedy} (see {link(f'{page}#{row.section}')})"
+            return f"{_way_to(row, place)}{row.remedy} (see {link(path_of(row.see))})"
     return ""
 
 

@@ -2,56 +2,54 @@
 
 from bridge.engine.findings.rules.libraries.remedy import LEAKED_KEYS, NO_PROVIDER, SEARCHES, LibraryRemedy
 
-PAGE = "docs/java/remedies/documents.md"
-
 REMEDIES = (
     LibraryRemedy(
         ("org.apache.wss4j.common.crypto.Merlin",),
         SEARCHES,
         "Use `OneKeyMerlin` in place of WSS4J's `Merlin`. It finds each key once",
-        "many-messages-with-wss4j",
+        "documents/OneKeyMerlin.java",
     ),
     LibraryRemedy(
         ("org.apache.wss4j.dom.message.",),
         (*NO_PROVIDER, "ecdsa-p1363"),
         "Use `HsmWsSignature` in place of WSS4J's `WSSecSignature`. It names the provider CloudHSM",
-        "ec-signatures-with-wss4j",
+        "documents/HsmWsSignature.java",
     ),
     LibraryRemedy(
         ("org.apache.wss4j.dom.processor.EncryptedKeyProcessor",),
         ("provider-rule",),
         "WSS4J needs the bytes of each message's key. Register `ContentKeyProvider`, which decrypts that key in the "
         "HSM, and pass its name to `setCryptoProvider` of the `Crypto`",
-        "decrypting-with-wss4j",
+        "documents/ContentKeyProvider.java",
     ),
     LibraryRemedy(
         ("org.jcp.xml.dsig.",),
         (*NO_PROVIDER, "ecdsa-p1363"),
         "Use `HsmSignContext` in place of `DOMSignContext`. It names the provider CloudHSM",
-        "xml-signatures-in-the-jdk",
+        "documents/HsmSignContext.java",
     ),
     LibraryRemedy(
         ("org.apache.xml.security.algorithms.",),
         NO_PROVIDER,
         "Create Santuario's `XMLSignature` with `HsmXmlSignature`, which names the provider CloudHSM",
-        "signing-with-santuario",
+        "documents/HsmXmlSignature.java",
     ),
     LibraryRemedy(
         ("org.apache.xml.security.encryption.",),
         (*LEAKED_KEYS, "too-much-data"),
         "Use `HsmKeyResolver` in place of Santuario's `setKEK`. It decrypts only the document's key in the HSM",
-        "decrypting-with-santuario",
+        "documents/HsmKeyResolver.java",
     ),
     LibraryRemedy(
         ("org.apache.xml.security.stax.",),
         ("library-deletes-key",),
         "Santuario's streaming code deletes the key after each signature. Sign with its DOM code",
-        "signing-with-santuarios-streaming-code",
+        "#santuarios-streaming-code",
     ),
     LibraryRemedy(
         ("eu.europa.esig.dss.token.",),
         NO_PROVIDER,
         "Use `HsmSignatureToken` as DSS's token. It names the provider CloudHSM",
-        "signing-with-dss",
+        "documents/HsmSignatureToken.java",
     ),
 )

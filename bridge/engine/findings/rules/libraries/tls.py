@@ -3,24 +3,22 @@
 from bridge.engine.findings.rules.keystore import IN_TLS, PREFER_FOR_TLS
 from bridge.engine.findings.rules.libraries.remedy import ANY_LIBRARY, NO_BYTES, SEARCHES, LibraryRemedy
 
-PAGE = "docs/java/remedies/tls.md"
-
 REMEDIES = (
     # No library's option for a provider reaches the JDK's TLS.
-    LibraryRemedy(ANY_LIBRARY, ("provider-by-key-ec",), PREFER_FOR_TLS, "tls-with-an-ec-key", IN_TLS),
+    LibraryRemedy(ANY_LIBRARY, ("provider-by-key-ec",), PREFER_FOR_TLS, "tls/preferred.security", IN_TLS),
     LibraryRemedy(
         ("io.grpc.netty.shaded.io.netty.handler.ssl.PemPrivateKey",),
         NO_BYTES,
         "gRPC gives the key's bytes to BoringSSL. With `GrpcSslContexts`, pass your builder to `GrpcJdkTls.build`. "
         "Otherwise start Java with the options in `grpc.options`, in production too. They include "
         "`-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`",
-        "grpc",
+        "tls/GrpcJdkTls.java",
     ),
     LibraryRemedy(
         ("io.netty.handler.ssl.JdkDelegatingPrivateKeyMethod",),
         ("provider-by-key-ec",),
         PREFER_FOR_TLS,
-        "tls-with-an-ec-key",
+        "tls/preferred.security",
     ),
     LibraryRemedy(
         (
@@ -31,7 +29,7 @@ REMEDIES = (
         (*NO_BYTES, "key-in-other-provider"),
         "Pass your `SslContextBuilder` and a `KeyManagerFactory` to `NettyJdkTls.build`, which chooses "
         "`SslProvider.JDK`",
-        "netty",
+        "tls/NettyJdkTls.java",
     ),
     LibraryRemedy(
         ("org.apache.tomcat.util.net.",),
@@ -41,26 +39,26 @@ REMEDIES = (
         "use `TomcatJsse`. For mutual TLS, set `truststoreFile` and `truststoreType`: without a trust store, the JDK's "
         "TLS admits all clients of the JVM's default CAs. It ignores `caCertificateFile`, `caCertificatePath`, "
         "`certificateRevocationListPath` and `OpenSSLConf`",
-        "tomcat",
+        "tls/TomcatJsse.java",
     ),
     LibraryRemedy(
         ("sun.security.ssl.X509KeyManagerImpl",),
         SEARCHES,
         "The key manager PKIX searches in each handshake. Give it a `TlsKeyStore`, which finds the keys once",
-        "the-pkix-key-manager",
+        "tls/TlsKeyStore.java",
     ),
     LibraryRemedy(
         ("org.eclipse.jetty.",),
         SEARCHES,
         "Use `HsmSslContextFactory` in place of Jetty's `SslContextFactory.Server`. It keeps "
         "Jetty's trust store, which `setSslContext` does not",
-        "jetty",
+        "tls/HsmSslContextFactory.java",
     ),
     LibraryRemedy(
         ("sun.security.ssl.",),
         ("key-without-chain",),
         "Load the keystore's file that has the key's certificate, as `TlsKeyStore.load` does; `load(null, null)` gives "
         "none",
-        "tls-without-a-keystore-file",
+        "tls/TlsKeyStore.java",
     ),
 )

@@ -2,101 +2,99 @@
 
 from bridge.engine.findings.rules.libraries.remedy import LEAKED_KEYS, NO_BYTES, NO_PROVIDER, LibraryRemedy
 
-PAGE = "docs/java/remedies/tokens.md"
-
 REMEDIES = (
     LibraryRemedy(
         ("org.springframework.security.oauth2.jwt.",),
         NO_BYTES,
         "Spring Security copies the key. Build the JWK with `HsmJwks`, and use `HsmJwtEncoder` in place of "
         "`NimbusJwtEncoder`. For a secret key, use `HsmJwtEncoder.withSecretKey`",
-        "spring-security",
+        "tokens/HsmJwtEncoder.java",
     ),
     LibraryRemedy(
         ("org.springframework.security.oauth2.",),
         NO_PROVIDER,
         "Spring Security names no provider. Use `HsmJwtEncoder` in place of `NimbusJwtEncoder`",
-        "spring-security",
+        "tokens/HsmJwtEncoder.java",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.jwk.",),
         NO_BYTES,
         "Nimbus copies the key into its JWK. Load or build the JWK of a key pair with `HsmJwks`",
-        "nimbus-cannot-load-a-jwk",
+        "tokens/HsmJwks.java",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.impl.RSA_OAEP", "com.nimbusds.jose.crypto.impl.CompositeKey"),
         (*NO_BYTES, *LEAKED_KEYS, "unsupported-key"),
         "Use `HsmRsaDecrypter` in place of Nimbus's `RSADecrypter`",
-        "nimbus-with-rsa-oaep",
+        "tokens/HsmRsaDecrypter.java",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.impl.AESCryptoProvider",),
         NO_BYTES,
         "Nimbus cannot wrap with an AES key of the HSM. Use RSA-OAEP-256 with `HsmRsaDecrypter`, or `dir` with A256GCM",
-        "tokens-under-an-aes-key",
+        "#tokens-under-an-aes-key",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.impl.ECDH", "io.jsonwebtoken.impl.security.Ecdh", "org.jose4j.jwe.Ecdh"),
         ("ecdh-plain-key", "provider-by-key-ec"),
         "The library has its own KDF, so pass `--enable-ecdh-without-kdf` to `configure-jce`. Then use "
         "`HsmEcdhDecrypter` in Nimbus, `HsmJjwt.ecdhKey` in jjwt, or `HsmJose4j.forDecrypting` in jose4j",
-        "ecdh-es",
+        "tokens/HsmEcdhDecrypter.java",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.",),
         NO_PROVIDER,
         "Give Nimbus the provider CloudHSM, with `HsmJwsSigners.inHsm`",
-        "nimbus-with-ps256-or-es256",
+        "tokens/HsmJwsSigners.java",
     ),
     LibraryRemedy(
         ("io.jsonwebtoken.",),
         NO_PROVIDER,
         "Give jjwt the provider CloudHSM: use `HsmJjwt.builder` in place of `Jwts.builder`",
-        "jjwt-with-ps256-or-es256",
+        "tokens/HsmJjwt.java",
     ),
     LibraryRemedy(
         ("io.jsonwebtoken.impl.security.AesAlgorithm",),
         NO_BYTES,
         "jjwt cannot use an AES key of the HSM. Use RSA-OAEP-256, and `HsmRsaOaep.parser` in place of `Jwts.parser`",
-        "jjwt-with-rsa-oaep",
+        "tokens/HsmRsaOaep.java",
     ),
     LibraryRemedy(
         ("io.jsonwebtoken.impl.security.DefaultRsaKeyAlgorithm",),
         (*LEAKED_KEYS, "unsupported-key"),
         "Use `HsmRsaOaep.parser` in place of `Jwts.parser`. It decrypts the token's key instead of unwrapping it",
-        "jjwt-with-rsa-oaep",
+        "tokens/HsmRsaOaep.java",
     ),
     LibraryRemedy(
         ("com.auth0.jwt.",),
         ("key-in-other-provider",),
         "java-jwt has no option for a provider. Wrap its `Algorithm` in `HsmSignature`",
-        "java-jwt-with-ps256",
+        "tokens/HsmSignature.java",
     ),
     LibraryRemedy(
         ("com.auth0.jwt.",),
         ("provider-by-key-ec",),
         "java-jwt has no option for a provider. Wrap its `Algorithm` in `HsmSignature`",
-        "java-jwt-with-es256",
+        "tokens/HsmSignature.java",
     ),
     LibraryRemedy(
         ("org.jose4j.jws.",),
         NO_PROVIDER,
         "Give jose4j the provider CloudHSM: pass `HsmJose4j.forSigning()` to `setProviderContext`",
-        "jose4j-with-ps256-or-es256",
+        "tokens/HsmJose4j.java",
     ),
     LibraryRemedy(
         ("org.jose4j.jwe.WrappingKeyManagementAlgorithm",),
         (*LEAKED_KEYS, "unsupported-key"),
         "Pass `HsmJose4j.forDecrypting()` to `setProviderContext`. With its `KeyDecipherMode.DECRYPT`, jose4j decrypts "
         "the token's key instead of unwrapping it",
-        "jose4j-with-rsa-oaep",
+        "tokens/HsmJose4j.java",
     ),
     LibraryRemedy(
         ("org.jose4j.jwe.",),
         (*NO_BYTES, "short-names"),
         "jose4j cannot use an AES key of the HSM. Use RSA-OAEP-256, and pass `HsmJose4j.forDecrypting()` to "
         "`setProviderContext`",
-        "jose4j-with-rsa-oaep",
+        "tokens/HsmJose4j.java",
     ),
 )
