@@ -65,22 +65,22 @@
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-cades</artifactId>
-      <version>6.5</version>
+      <version>6.5.2</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-cms-object</artifactId>
-      <version>6.5</version>
+      <version>6.5.2</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-token</artifactId>
-      <version>6.5</version>
+      <version>6.5.2</version>
     </dependency>
     <dependency>
       <groupId>eu.europa.ec.joinup.sd-dss</groupId>
       <artifactId>dss-utils-apache-commons</artifactId>
-      <version>6.5</version>
+      <version>6.5.2</version>
     </dependency>
   </dependencies>
 </project>
