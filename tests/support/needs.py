@@ -155,6 +155,7 @@ def _can_run_setgid_programs() -> bool:
 PROGRAMS = {
     "aardvark-dns": Program("aardvark-dns", Path("/usr/lib/podman/aardvark-dns").exists),
     "apache2": Program("apache2-bin"),
+    "apksigner": Program("apksigner", Path("/usr/share/java/apksigner.jar").exists),
     "certutil": Program("libnss3-tools"),
     "chromium": Program("chromium", lambda: find_chromium() is not None),
     "cmake": Program(None, _has_cmake),
@@ -179,6 +180,7 @@ PROGRAMS = {
     "netavark": Program("netavark", Path("/usr/lib/podman/netavark").exists),
     "nginx": Program("nginx-light"),
     "objdump": Program("binutils"),
+    "osslsigncode": Program("osslsigncode"),
     "p11tool": Program("gnutls-bin"),
     "pk12util": Program("libnss3-tools"),
     "pkcs11-tool": Program("opensc"),
