@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Sequence
 
 from bridge.engine.findings.places import Place
-from bridge.engine.findings.rules.libraries import data, documents, tls, tokens, unknown
+from bridge.engine.findings.rules.libraries import data, documents, signing, tls, tokens, unknown
 from bridge.engine.findings.rules.libraries.remedy import LibraryRemedy, path_of
 from bridge.engine.findings.rules.rule import FindingRule
 from bridge.engine.findings.rules.ways import Way, way_of
@@ -14,7 +14,7 @@ from bridge.manual import link
 _MAKERS = re.compile(r"((?:org\.apache|\w+)\.\w+)[\w.]*")
 
 LIBRARIES: Sequence[LibraryRemedy] = [
-    row for table in (tls, tokens, documents, data, unknown) for row in table.REMEDIES
+    row for table in (tls, tokens, documents, signing, data, unknown) for row in table.REMEDIES
 ]
 """The first row that fits applies, so a library stands before those that it calls."""
 
