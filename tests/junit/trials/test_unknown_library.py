@@ -12,7 +12,7 @@ import pytest
 from bridge.jvm import find_jdk, jar_path
 from bridge.manual import link
 from junit.runs import JUnit, jars_of
-from junit.trials.running import HERE, REMEDIES
+from junit.trials.running import HERE
 from support.cli.command import ALICE, clean_environment
 from support.docs.pages import block
 from support.needs import needs
@@ -88,7 +88,7 @@ def test_an_early_choice_of_the_provider_is_a_finding_with_the_teams_line(run):
     (trace,) = run.traces["ClueCases.choosesTheProviderEarly"]
     _, _, finding = trace.partition("(key-in-other-provider)")
 
-    assert "jdk.security.provider.preferred" in finding
+    assert "give it your own signer or cipher" in finding
     assert re.search(rf"Place: .*Vault\.seal.*, called from .*{OWN}", finding), trace
 
 
@@ -212,11 +212,15 @@ def test_tests_without_the_file_learn_that_their_key_is_missing(team):
     assert "In this test:\n- A key was looked up, and not found." in printed
 
 
-def test_the_preferred_provider_mends_an_early_choice(team):
-    options = [f"-Djava.security.properties={REMEDIES / 'unknown/preferred.security'}"]
-    run = team.run("ClueCases$Preferred", options=options, file=FILE)
+def test_preferring_the_provider_sends_the_software_keys_of_other_code_to_the_hsm(team, tmp_path):
+    """The reason why the manual advises against that property, although it mends an early choice."""
+    file = tmp_path / "java.security"
+    file.write_text("jdk.security.provider.preferred=Cipher.AES/CBC/PKCS5Padding:CloudHSM\n")
 
-    assert run.traces == {"ClueCases$Preferred.seals": [""]}
+    run = team.run("ClueCases$Preferred", options=[f"-Djava.security.properties={file}"], file=FILE)
+
+    assert run.traces["ClueCases$Preferred.seals"] == [""]
+    assert "(software-key-in-init)" in run.traces["ClueCases$Preferred.sealsWithKeyInSoftware"][0]
     assert "cloudhsm-first" not in run.errors
 
 

@@ -27,6 +27,7 @@ import javax.crypto.CipherOutputStream;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.IvParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509KeyManager;
 import org.acme.vault.Vault;
@@ -248,6 +249,12 @@ class ClueCases {
     void seals() throws Exception {
       Vault.seal(key("payroll-data"));
       assertEquals(Map.of("encrypt", 1L), TestHsm.current().operations("payroll-data"));
+    }
+
+    @Test
+    void sealsWithKeyInSoftware() throws Exception {
+      withoutFile(); // registers the provider
+      Vault.seal(new SecretKeySpec(new byte[32], "AES"));
     }
   }
 

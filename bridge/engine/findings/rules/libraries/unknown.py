@@ -36,9 +36,8 @@ REMEDIES = (
     LibraryRemedy(
         ANY_LIBRARY,
         NO_PROVIDER,
-        "Give the library the provider CloudHSM, or turn off its choice of another, such as BouncyCastle. If it names "
-        "none, prefer CloudHSM for its algorithm with the JDK's security property `jdk.security.provider.preferred`; "
-        "for RSASSA-PSS and AES-GCM, rather give it your own signer or cipher",
+        "Give the library the provider CloudHSM, or turn off its choice of another, such as BouncyCastle. If it has no "
+        "such option, give it your own signer or cipher",
         "#a-library-chooses-another-provider",
     ),
     LibraryRemedy(
