@@ -16,6 +16,7 @@ from support.examples.terminal import KEYSTORE_PASSWORD, Terminal, terminal_for
 from support.jdk_choice import jdks
 from support.needs import needs, tomcat_native
 from support.paths import ROOT
+from support.short_lived import compile_java
 
 pytestmark = needs("curl", "mvn")
 TLS12 = "--tls-max 1.2"
@@ -23,6 +24,7 @@ TLS13 = "--tlsv1.3"
 SPRING_READY = r"Tomcat started on port (\d+) \(https\)"
 TOMCAT_READY = r'Starting ProtocolHandler \["https-\S+-(\d+)"\]'
 JSSE = 'sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"'
+TOMCAT_JSSE = ROOT / "examples/remedies/tls/TomcatJsse.java"
 
 
 def at_port(curl: Block, port: str, options: str = "") -> str:
@@ -98,7 +100,7 @@ def replace_in(file: Path, old: str, new: str) -> None:
 @pytest.mark.soak
 @needs("libtcnative", "jdk24+")
 @pytest.mark.parametrize(("version", "listener"), [("9.0.98", "Apr"), ("11.0.24", "OpenSSL")], ids=["native", "ffm"])
-def test_tomcat_with_openssl_starts_only_with_the_examples_attribute(version, listener, pristine_home, tmp_path):
+def test_tomcat_with_openssl_starts_only_with_the_jdks_tls(version, listener, pristine_home, tmp_path):
     with terminal_for(pristine_home, tmp_path, "tomcat") as terminal:
         installed = str(tomcat(version, tmp_path, terminal.environment))
         variables = {"CATALINA_HOME": installed, "HTTPS_PORT": "0", "JAVA_HOME": str(jdks()[-1])}
@@ -116,8 +118,14 @@ def test_tomcat_with_openssl_starts_only_with_the_examples_attribute(version, li
             assert "Failed to initialize component [Connector" in ended.string
             quoted("OpenSSLContext.addCertificate").assert_in(ended.string)
 
+        lib = Path(installed, "lib")
+        compile_java([TOMCAT_JSSE], lib, "--release", "17", libraries=list(lib.glob("*.jar")))
+        replace_in(settings, "SSLEnabled=", 'sslImplementationName="TomcatJsse" SSLEnabled=')
+        with terminal.serves(block("tomcat-run").text, TOMCAT_READY, **variables) as ready:
+            block("tomcat-answer").assert_shows(terminal.types(at_port(block("tomcat-call"), ready[1])))
+
         notes = {note["row"]: note for note in report_of(collect(terminal.home))["notes"]}
-        assert JSSE in notes["null-encoding"]["remedy"]
+        assert "`TomcatJsse`" in notes["null-encoding"]["remedy"]
 
 
 @pytest.mark.soak
@@ -138,7 +146,7 @@ def test_spring_boot_3_with_tomcat_native_starts_only_with_the_bean(pristine_hom
         replace_in(terminal.folder / "pom.xml", "4.2.1", "3.2.12")
         replace_in(terminal.folder / "pom.xml", "starter-webmvc", "starter-web")
         package = terminal.folder / "src/main/java/com/example/tls"
-        remedy = (ROOT / "examples/remedies/tls/TomcatJsse.java").read_text()
+        remedy = TOMCAT_JSSE.read_text()
         (package / "TomcatJsse.java").write_text(f"package com.example.tls;\n{remedy}")
         replace_in(package / "TlsServer.java", "class TlsServer {", f"class TlsServer {{{bean}")
         terminal.builds(block("tls-server-build").text, tmp_path_factory)

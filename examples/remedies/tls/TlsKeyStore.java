@@ -17,15 +17,40 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A read-only keystore with only the key pairs for TLS. Give it to a key manager in place of
- * CloudHSM's keystore, which has all keys of the user, and searches the HSM for each question.
+ * A read-only keystore with only the key pairs that you name, with their chains. Give it to a key
+ * manager in place of CloudHSM's keystore. The private keys stay in the HSM.
  *
  * <pre>{@code
  * keyManagerFactory.init(TlsKeyStore.load(file, password, "tls"), password);
  * }</pre>
  *
- * <p>The private keys stay in the HSM. It reads the pairs once, so load it again after you renew a
- * certificate. It has no trusted certificates, so it cannot be your trust store.
+ * <p><b>Symptom:</b> One of these:
+ *
+ * <ul>
+ *   <li>After {@code load(null, null)}, a client shows no certificate, and the server closes the
+ *       connection or sends the alert {@code certificate_required}. A server's client gets {@code
+ *       handshake_failure}.
+ *   <li>A server shows the certificate of another pair, such as the one for your tokens.
+ *   <li>With the key manager PKIX, a test with many handshakes fails with the finding {@code
+ *       search-for-each-operation}.
+ * </ul>
+ *
+ * <p><b>Reason:</b> Certificates are in the keystore file, not in the HSM, and the JDK's key
+ * manager skips a key without one. Among the others it may choose any. PKIX asks the keystore in
+ * each handshake, and each question searches the HSM. Keep PKIX all the same if you have several
+ * pairs of one type: SunX509 ignores the client's host name, and may choose a certificate that has
+ * expired or has another purpose.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>A keystore cannot choose a server's cipher suites. If you build the server yourself, leave
+ *       out {@code TLS_RSA_…}, which JDK 17 may have by default: the HSM would decrypt the PKCS#1
+ *       v1.5 data of any client. The remedies for Netty, gRPC, Tomcat and Jetty do that.
+ *   <li>It reads the pairs once, so load it again after you add a pair or renew a certificate.
+ *   <li>It has no trusted certificates, so keep your trust managers.
+ *   <li>An EC key needs the security property of the remedy {@code preferred.security}.
+ * </ul>
  */
 public final class TlsKeyStore extends KeyStore {
 

@@ -1,13 +1,37 @@
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.security.AlgorithmConstraints;
+import java.security.AlgorithmParameters;
+import java.security.CryptoPrimitive;
+import java.security.Key;
+import java.security.KeyStore;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+import org.apache.catalina.LifecycleState;
 import org.apache.catalina.connector.Connector;
+import org.apache.tomcat.util.net.SSLContext;
 import org.apache.tomcat.util.net.SSLHostConfig;
 import org.apache.tomcat.util.net.SSLHostConfig.CertificateVerification;
+import org.apache.tomcat.util.net.SSLHostConfigCertificate;
+import org.apache.tomcat.util.net.SSLUtil;
 import org.apache.tomcat.util.net.jsse.JSSEImplementation;
+import org.apache.tomcat.util.net.jsse.JSSEUtil;
 
 /**
- * Makes a connector of an embedded Tomcat use the JDK's TLS in place of OpenSSL, which needs the
- * key's bytes. In Spring Boot, declare this bean:
+ * Makes a connector of Tomcat use the JDK's TLS in place of OpenSSL. It refuses renegotiation, as
+ * OpenSSL does, and has no RSA key exchange. Whenever Tomcat loads a host, this class refuses the
+ * settings with which the JDK's TLS could admit other clients than OpenSSL.
+ *
+ * <p>With a server.xml, put the compiled class into Tomcat's folder {@code lib}, and name it in the
+ * connector's {@code sslImplementationName}. In Spring Boot, declare this bean:
  *
  * <pre>
  * &#64;Bean
@@ -16,52 +40,253 @@ import org.apache.tomcat.util.net.jsse.JSSEImplementation;
  * }
  * </pre>
  *
- * <p>It gives up the settings that only OpenSSL reads. To refuse renegotiation as OpenSSL does,
- * start Java with {@code -Djdk.tls.rejectClientInitiatedRenegotiation=true}.
+ * <p><b>Symptom:</b> The connector does not start, because of a {@code NullPointerException} in
+ * {@code OpenSSLContext.addCertificate}. Production may have OpenSSL where your tests do not.
+ *
+ * <p><b>Reason:</b> OpenSSL needs the key's bytes, and a key in the HSM has none. The JDK's TLS
+ * works without them, so Tomcat's warning about them is harmless there. Tomcat chooses OpenSSL:
+ *
+ * <ul>
+ *   <li>with its own server.xml, if the machine has Tomcat Native, as the official image does;
+ *   <li>with {@code OpenSSLLifecycleListener}, on JDK 22 or newer, if it finds the library;
+ *   <li>in Spring Boot, if the machine has Tomcat Native; since 3.5, only with {@code
+ *       server.tomcat.use-apr}.
+ * </ul>
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>Mutual TLS needs a trust store of its own, not that of {@code javax.net.ssl.trustStore}.
+ *   <li>Revocation is checked as you set it: with {@code ocspEnabled}, which is off by default, or
+ *       {@code certificateRevocationListFile}. A Tomcat without {@code ocspEnabled} asks OCSP
+ *       responders by default with OpenSSL, and never with the JDK's TLS. There, mutual TLS is
+ *       refused unless you set that file, {@code revocationEnabled} or a trust manager of your own.
+ *   <li>The server cannot ask for a certificate after the handshake, as {@code CLIENT-CERT} does
+ *       without {@code certificateVerification}. {@code optionalNoCA} acts as {@code optional}.
+ *   <li>It drops the suites {@code TLS_RSA_…}, even if you name them. The server could be a padding
+ *       oracle with them.
+ *   <li>In a Tomcat without {@code cipherSuites}, list the suites of TLS 1.3 in {@code ciphers} if
+ *       you set that, or you lose TLS 1.3.
+ *   <li>With the {@code keyManagerAlgorithm} PKIX, each handshake fails. Leave it at SunX509.
+ *   <li>An EC key needs the security property of the remedy {@code preferred.security}.
+ * </ul>
  */
-public final class TomcatJsse {
+public final class TomcatJsse extends JSSEImplementation {
+  private static final String HSM = "CloudHSM";
 
-  private TomcatJsse() {}
+  /** Tomcat calls this for {@code sslImplementationName}. */
+  public TomcatJsse() {}
 
   /**
-   * Call this after you have added the connector's hosts, and before Tomcat starts.
+   * Chooses this class for a connector of an embedded Tomcat. Call it before Tomcat starts.
    *
-   * @throws IllegalArgumentException if the JDK's TLS could admit other clients than OpenSSL
+   * <p>It checks the hosts at once too, because such a Tomcat only logs a connector that fails.
+   *
+   * @throws IllegalArgumentException for a host that is refused, or a connector for TLS without any
+   * @throws IllegalStateException if the connector has already chosen its TLS
    */
   public static void configure(Connector connector) {
-    for (SSLHostConfig host : connector.findSslHostConfigs()) {
-      if (host.getCaCertificateFile() != null || host.getCaCertificatePath() != null) {
-        throw onlyOpenSsl("caCertificateFile and caCertificatePath", "a trust store");
-      }
-      if (host.getCertificateRevocationListPath() != null) {
-        throw onlyOpenSsl("certificateRevocationListPath", "certificateRevocationListFile");
-      }
-      if (host.getOpenSslConf() != null) {
-        throw onlyOpenSsl("OpenSSLConf", "the attributes of SSLHostConfig");
-      }
-      if (host.getCertificateVerification() != CertificateVerification.NONE && !hasTrust(host)) {
-        throw new IllegalArgumentException(
-            "Name a trust store, or the JDK's TLS admits all clients of the JVM's default CAs");
-      }
+    if (connector.getState() != LifecycleState.NEW) {
+      throw new IllegalStateException(
+          "The connector has already chosen its TLS: call TomcatJsse.configure before you add it to"
+              + " a running Tomcat, or start one");
+    }
+    SSLHostConfig[] hosts = connector.findSslHostConfigs();
+    if (hosts.length == 0 && Boolean.TRUE.equals(connector.getProperty("SSLEnabled"))) {
+      throw new IllegalArgumentException(
+          "The connector has no host to check: add its hosts before you call TomcatJsse.configure");
+    }
+    for (SSLHostConfig host : hosts) {
+      check(host);
     }
 
     // The class that has the setter differs between Tomcat 10 and 11.
-    connector.setProperty("sslImplementationName", JSSEImplementation.class.getName());
+    connector.setProperty("sslImplementationName", TomcatJsse.class.getName());
   }
 
-  private static boolean hasTrust(SSLHostConfig host) {
-    String manager = host.getTrustManagerClassName();
+  @Override
+  public SSLUtil getSSLUtil(SSLHostConfigCertificate certificate) {
+    check(certificate.getSSLHostConfig());
+    return new Tls(certificate);
+  }
+
+  private static void check(SSLHostConfig host) {
+    if (host.getCaCertificateFile() != null || host.getCaCertificatePath() != null) {
+      throw refusal(
+          host, "the JDK ignores caCertificateFile and caCertificatePath", "use truststoreFile");
+    }
+    if (host.getCertificateRevocationListPath() != null) {
+      throw refusal(
+          host,
+          "the JDK ignores certificateRevocationListPath",
+          "use certificateRevocationListFile");
+    }
+    if (host.getOpenSslConf() != null) {
+      throw refusal(host, "the JDK ignores OpenSSLConf", "use the attributes of SSLHostConfig");
+    }
+    if (host.getDisableSessionTickets()) {
+      throw refusal(host, "the JDK ignores disableSessionTickets", "remove it");
+    }
+    for (SSLHostConfigCertificate certificate : host.getCertificates()) {
+      if (certificate.getSslContext() != certificate.getSslContextGenerated()) {
+        throw refusal(host, "nobody can check an SSLContext of your own", "set a keystore instead");
+      }
+    }
+
+    if (host.getCertificateVerification() != CertificateVerification.NONE) {
+      checkTrust(host);
+      checkRevocation(host);
+    }
+  }
+
+  private static void checkTrust(SSLHostConfig host) {
+    if (hasOwnTrustManager(host)) {
+      return;
+    }
+
+    // Tomcat's default is the store for the JVM's outgoing calls, which often has public CAs.
+    String file = host.getTruststoreFile();
+    if (file != null && file.equals(System.getProperty("javax.net.ssl.trustStore"))) {
+      host.setTruststoreFile(null);
+    }
+
+    if (host.getTruststoreFile() != null && HSM.equalsIgnoreCase(host.getTruststoreType())) {
+      throw refusal(
+          host,
+          "Tomcat would read the trust store as a keystore of the HSM",
+          "set truststoreType, and truststoreProvider if you name the keystore's provider");
+    }
     try {
-      return (manager != null && !manager.isEmpty())
-          || host.getTruststoreFile() != null
-          || host.getTruststore() != null;
+      if (host.getTruststore() == null) {
+        throw refusal(
+            host,
+            "the JDK would admit all clients of the JVM's CAs",
+            "set truststoreFile to a file with only your clients' CAs");
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static IllegalArgumentException onlyOpenSsl(String setting, String replacement) {
+  private static void checkRevocation(SSLHostConfig host) {
+    String list = host.getCertificateRevocationListFile();
+    boolean isAsked = (list != null && !list.isEmpty()) || host.getRevocationEnabled();
+    try {
+      isAsked |= (boolean) SSLHostConfig.class.getMethod("getOcspEnabled").invoke(host);
+    } catch (ReflectiveOperationException olderTomcat) {
+      if (!isAsked && !hasOwnTrustManager(host)) {
+        throw refusal(
+            host,
+            "this Tomcat can ask OCSP responders only with OpenSSL",
+            "upgrade to one that has ocspEnabled, or set certificateRevocationListFile");
+      }
+    }
+
+    boolean isPkix = "PKIX".equalsIgnoreCase(host.getTruststoreAlgorithm());
+    if (isAsked && (hasOwnTrustManager(host) || !isPkix)) {
+      throw refusal(
+          host,
+          "only the trust manager PKIX checks for revocation",
+          "remove trustManagerClassName and truststoreAlgorithm, and set truststoreFile");
+    }
+  }
+
+  private static boolean hasOwnTrustManager(SSLHostConfig host) {
+    return host.getTrustManagerClassName() != null && !host.getTrustManagerClassName().isEmpty();
+  }
+
+  private static IllegalArgumentException refusal(
+      SSLHostConfig host, String reason, String remedy) {
     return new IllegalArgumentException(
-        "The JDK's TLS ignores " + setting + ": use " + replacement);
+        "TomcatJsse refuses the host %s, because %s: %s"
+            .formatted(host.getHostName(), reason, remedy));
+  }
+
+  /** With these suites, the HSM would decrypt the PKCS#1 v1.5 data of any client. */
+  private static List<String> withoutRsaKeyExchange(List<String> suites) {
+    List<String> kept = suites.stream().filter(name -> !name.matches("(TLS|SSL)_RSA_.*")).toList();
+    if (kept.isEmpty()) {
+      throw new IllegalArgumentException(
+          "A server with a key in the HSM must not use RSA key exchange: add a TLS_ECDHE_ suite");
+    }
+    return kept;
+  }
+
+  private static final class Tls extends JSSEUtil {
+    Tls(SSLHostConfigCertificate certificate) {
+      super(certificate);
+    }
+
+    @Override
+    public String[] getEnabledCiphers() {
+      return withoutRsaKeyExchange(List.of(super.getEnabledCiphers())).toArray(String[]::new);
+    }
+
+    @Override
+    public KeyManager[] getKeyManagers() throws Exception {
+      if (certificate.getCertificateKeyAlias() == null) {
+        KeyStore keys = certificate.getCertificateKeystore();
+        if (keys != null && HSM.equalsIgnoreCase(keys.getType())) {
+          throw refusal(
+              sslHostConfig, "Tomcat would take any key of the HSM", "set certificateKeyAlias");
+        }
+      }
+      return super.getKeyManagers();
+    }
+
+    /** It returns a proxy, because the methods of Tomcat's context differ between releases. */
+    @Override
+    public SSLContext createSSLContextInternal(List<String> protocols)
+        throws NoSuchAlgorithmException {
+      SSLContext usual = super.createSSLContextInternal(protocols);
+      InvocationHandler forward =
+          (proxy, method, arguments) -> {
+            try {
+              Object result = method.invoke(usual, arguments);
+              return result instanceof SSLEngine engine ? OneHandshake.imposeOn(engine) : result;
+            } catch (InvocationTargetException e) {
+              throw e.getCause();
+            }
+          };
+
+      Class<?>[] type = {SSLContext.class};
+      return (SSLContext) Proxy.newProxyInstance(SSLContext.class.getClassLoader(), type, forward);
+    }
+  }
+
+  /** The JDK asks these constraints in each handshake, and they permit nothing after the first. */
+  private record OneHandshake(SSLEngine engine) implements AlgorithmConstraints {
+    static SSLEngine imposeOn(SSLEngine engine) {
+      SSLParameters parameters = engine.getSSLParameters();
+      parameters.setAlgorithmConstraints(new OneHandshake(engine));
+      engine.setSSLParameters(parameters);
+      return engine;
+    }
+
+    /**
+     * The Javadoc of {@code SSLEngine.getSession} names this suite for a new connection. TLS 1.3
+     * has no second handshake, and has its session before it checks the client's certificate.
+     */
+    private boolean isFirst() {
+      SSLSession session = engine.getSession();
+      return session.getCipherSuite().equals("SSL_NULL_WITH_NULL_NULL")
+          || session.getProtocol().equals("TLSv1.3");
+    }
+
+    @Override
+    public boolean permits(Set<CryptoPrimitive> uses, String name, AlgorithmParameters unused) {
+      return isFirst();
+    }
+
+    @Override
+    public boolean permits(Set<CryptoPrimitive> uses, Key key) {
+      return isFirst();
+    }
+
+    @Override
+    public boolean permits(
+        Set<CryptoPrimitive> uses, String name, Key key, AlgorithmParameters unused) {
+      return isFirst();
+    }
   }
 }

@@ -49,6 +49,7 @@ class Trial:
         is_alone: ``remedied`` has another cluster, and so a JVM of its own.
         options: those of the JVM for ``remedied``, which then has a JVM of its own. ``{remedies}`` is the group's
             folder in examples/remedies.
+        versions: a subfolder with the library in another release, and with both tests.
     """
 
     library: str
@@ -63,6 +64,7 @@ class Trial:
     is_alone: bool = False
     message: str = ""
     link: str | None = None
+    versions: str = ""
 
     def __str__(self) -> str:
         return self.usual
@@ -96,14 +98,19 @@ def comparisons_in(folder: Path) -> list[str]:
     return sorted(file.stem for file in folder.glob("*RemedyTest.java"))
 
 
-def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Path) -> dict[str, Outcome]:
-    """Compile and run a folder's tests, and return their outcomes by ``Class.method``."""
+def run_trials(
+    folder: Path, trials: Sequence[Trial], extension: Path, work: Path, shared_options: Sequence[str] = ()
+) -> dict[str, Outcome]:
+    """Compile and run a folder's tests, and return their outcomes by ``Class.method``.
+
+    ``shared_options`` are those of the JVM for all tests that have none of their own.
+    """
     remedies = REMEDIES / folder.name
     junit = _compiled([*folder.glob("*.java"), *remedies.glob("*.java")], jars_in(folder), extension, work)
 
     shared = _Jvm((), is_alone=False)
     classes_by_jvm = defaultdict[_Jvm, list[str]](list)
-    for trial in trials:
+    for trial in (each for each in trials if not each.versions):
         classes_by_jvm[shared].append(_class_of(trial.usual))
         if trial.remedied:
             classes_by_jvm[_Jvm(trial.options, trial.is_alone)].append(_class_of(trial.remedied))
@@ -113,7 +120,7 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
 
     outcomes: dict[str, Outcome] = {}
     for jvm, names in classes_by_jvm.items():
-        options = [option.format(remedies=remedies) for option in jvm.options]
+        options = [option.format(remedies=remedies) for option in jvm.options or shared_options]
         outcomes |= _run(junit, folder, dict.fromkeys(names), options)
     return outcomes
 
@@ -121,12 +128,14 @@ def run_trials(folder: Path, trials: Sequence[Trial], extension: Path, work: Pat
 def run_with_other_versions(versions: Path, classes: Sequence[str], extension: Path, work: Path) -> dict[str, Outcome]:
     """Run a comparison with the libraries of a subfolder's ``pom.xml``.
 
-    Only ``classes`` are compiled: the comparison first, then the helpers and remedies that it needs.
+    Beside the subfolder's own tests, only ``classes`` are compiled: tests, and the helpers and remedies that they need.
+    The subfolder's tests run, or else the first of ``classes``.
     """
     folder = versions.parent
     files = [*folder.glob("*.java"), *(REMEDIES / folder.name).glob("*.java")]
-    junit = _compiled([file for file in files if file.stem in classes], jars_in(versions), extension, work)
-    return _run(junit, folder, classes[:1], ())
+    own = sorted(versions.glob("*.java"))
+    junit = _compiled([*own, *(file for file in files if file.stem in classes)], jars_in(versions), extension, work)
+    return _run(junit, folder, [file.stem for file in own] or classes[:1], ())
 
 
 def _compiled(files: Sequence[Path], of_libraries: Sequence[Path], extension: Path, work: Path) -> JUnit:

@@ -3,13 +3,14 @@
 import pytest
 
 from junit.trials.checks import check_comparison, check_messages, check_trial
-from junit.trials.running import HERE, Result, Trial, comparisons_in
+from junit.trials.running import HERE, Result, Trial, comparisons_in, run_trials, run_with_other_versions
 from support.docs.messages import quoted
 from support.needs import needs
 
 pytestmark = [pytest.mark.programs, needs("mvn")]
 
 FOLDER = HERE / "tls"
+OLDEST_BOOT = FOLDER / "oldest-boot"
 # Neither option touches what the other does, so their remedies share a JVM.
 OPTIONS = ("-Djava.security.properties={remedies}/preferred.security", "@{remedies}/grpc.options")
 BOTH_ENDS = "TLS server and client"
@@ -41,12 +42,13 @@ TRIALS = (
     Trial(
         *TOMCAT,
         "TLS server with Tomcat Native",
-        "TomcatTest.servesWithNativeLibrary",
+        "TomcatNativeTest.serves",
         Result.FAILS,
         "null-encoding",
         "TomcatNativeRemedyTest.keepsItsSettings",
         "tls/TomcatJsse.java",
-        message='sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"',
+        message="`TomcatJsse`",
+        versions=OLDEST_BOOT.name,
     ),
     with_ec_key(TOMCAT, "TLS server, EC key", "tomcat"),
     Trial(*JETTY, "TLS server, a few handshakes", "JettyTest.serves"),
@@ -120,8 +122,9 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "GrpcWithoutBoringSslTest.takesCredentials",
-        "tls/GrpcJdkTls.java",
+        "tls/grpc.options",
         OPTIONS,
+        link="tls/GrpcJdkTls.java",
     ),
     Trial(
         *GRPC,
@@ -136,6 +139,25 @@ TRIALS = (
 )
 
 
+@pytest.fixture(scope="module")
+def outcomes(compiled, tmp_path_factory):
+    options = [f"-Djava.security.properties={FOLDER / 'rsa-key-exchange.security'}"]
+    newest = run_trials(FOLDER, TRIALS, compiled, tmp_path_factory.mktemp("tls"), options)
+
+    helpers = (
+        "Clients",
+        "Conduct",
+        "Handshake",
+        "Peer",
+        "RevokingCa",
+        "TlsKeyStore",
+        "TomcatJsse",
+        "TomcatTest",
+        "Twin",
+    )
+    return newest | run_with_other_versions(OLDEST_BOOT, helpers, compiled, tmp_path_factory.mktemp("native"))
+
+
 def case(value: Trial | str):
     """Return a trial or a class as a parameter, with what it needs."""
     return pytest.param(value, id=str(value), marks=[needs("libtcnative")] if "Native" in str(value) else [])
@@ -147,7 +169,18 @@ def test_the_use_ends_as_the_table_says(trial, outcomes):
 
 
 @pytest.mark.parametrize(
-    "name", list(map(case, [*comparisons_in(FOLDER), "PreferredProviderTest", "GrpcWithoutBoringSslTest"]))
+    "name",
+    list(
+        map(
+            case,
+            [
+                *comparisons_in(FOLDER),
+                *comparisons_in(OLDEST_BOOT),
+                "PreferredProviderTest",
+                "GrpcWithoutBoringSslTest",
+            ],
+        )
+    ),
 )
 def test_a_remedy_changes_only_where_the_key_is(name, outcomes):
     check_comparison(name, outcomes)
@@ -165,8 +198,7 @@ def test_tomcats_note_names_the_remedy_although_the_test_has_no_openssl(outcomes
     remedy = outcomes["TomcatTest.serves"].findings()["null-encoding"]["remedy"]
 
     assert "Tomcat works without the key's bytes" in remedy
-    assert "JSSEImplementation" in remedy
-    assert "`truststoreFile` and `truststoreType`" in remedy
+    assert "`TomcatJsse`" in remedy
 
 
 def test_the_page_quotes_real_messages(outcomes):

@@ -1,6 +1,8 @@
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -44,6 +46,8 @@ record Conduct(Map<String, String> accepted, List<String> suites) {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384");
 
+  static final String RSA_KEY_EXCHANGE = "TLS_RSA_WITH_AES_128_GCM_SHA256";
+
   static final List<String> SUITES =
       List.of(
           "TLS_AES_256_GCM_SHA384",
@@ -51,7 +55,7 @@ record Conduct(Map<String, String> accepted, List<String> suites) {
           "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
           "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
-          "TLS_RSA_WITH_AES_128_GCM_SHA256");
+          RSA_KEY_EXCHANGE);
 
   private static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
   private static final String REQUEST = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
@@ -91,6 +95,19 @@ record Conduct(Map<String, String> accepted, List<String> suites) {
   void assertAcceptsOnlyPeer(String protocol, Twin twin) {
     String seen = protocol + " CN=" + twin.label() + ", CN=Known Issuing, CN=Known Root";
     assertEquals(Map.of("TLSv1.3 peer", seen, "TLSv1.2 peer", seen), accepted);
+  }
+
+  /** Fails unless this server has the suites of the usual one, but none with RSA key exchange. */
+  void assertLacksOnlyRsaKeyExchange(Conduct usual) {
+    assertTrue(usual.suites.contains(RSA_KEY_EXCHANGE));
+    assertEquals(usual.suites.stream().filter(not(RSA_KEY_EXCHANGE::equals)).toList(), suites);
+  }
+
+  /** Returns whether a client with these keys gets a connection. All versions of TLS must agree. */
+  static boolean admits(int port, KeyManagerFactory keys) throws Exception {
+    boolean isAdmitted = call(port, context(keys), allowing("TLSv1.3")) != null;
+    assertEquals(isAdmitted, call(port, context(keys), allowing("TLSv1.2")) != null, "TLS 1.2");
+    return isAdmitted;
   }
 
   /** Lets a hundred clients call a server with mutual TLS, of which some are strangers. */

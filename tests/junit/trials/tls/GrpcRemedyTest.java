@@ -1,5 +1,6 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
@@ -10,6 +11,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,6 +39,16 @@ class GrpcRemedyTest {
     remedied.assertAcceptsOnlyPeer("h2", Twin.RSA);
   }
 
+  /** The JDK trusts the peer's own certificate without checking its algorithms. */
+  @Test
+  void admitsClientOfTrustedCa() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    KeyManagerFactory client = Twin.EC.inSoftware();
+    var credentials = NettySslContextServerCredentials.create(GrpcJdkTls.build(server(keys), keys));
+
+    assertTrue(GrpcPeer.whileServing(credentials, (int port) -> Conduct.admits(port, client)));
+  }
+
   @Test
   void clientKeepsItsSettings() throws Exception {
     Conduct remedied = conductOfClient(GrpcJdkTls.build(client(), Twin.RSA.inHsm()));
@@ -58,13 +70,27 @@ class GrpcRemedyTest {
     assertTrue(configured.cipherSuites().contains(excluded));
   }
 
-  /** The reason for the second option of grpc.options. */
+  /** The JDK's own way is also the reason for the second option of grpc.options. */
   @Test
-  void allowsRenegotiation() throws Exception {
+  void refusesRenegotiationAsBoringSslDoes() throws Exception {
     KeyManagerFactory keys = Twin.RSA.inHsm();
-    var credentials = NettySslContextServerCredentials.create(GrpcJdkTls.build(server(keys), keys));
+    KeyManagerFactory inSoftware = Twin.RSA.inSoftware();
+    SslContextBuilder jdk = GrpcSslContexts.configure(server(inSoftware), SslProvider.JDK);
 
-    assertTrue(GrpcPeer.whileServing(credentials, Conduct::renegotiates));
+    assertFalse(renegotiates(server(inSoftware).build()));
+    assertTrue(renegotiates(jdk.build()));
+    assertFalse(renegotiates(GrpcJdkTls.build(server(keys), keys)));
+  }
+
+  @Test
+  void dropsRsaKeyExchange() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    SslContext usual = server(Twin.RSA.inSoftware()).ciphers(Conduct.SUITES).build();
+    SslContext remedied = GrpcJdkTls.build(server(keys).ciphers(Conduct.SUITES), keys);
+    SslContextBuilder withNoOther = server(keys).ciphers(List.of(Conduct.RSA_KEY_EXCHANGE));
+
+    conductOfServer(remedied).assertLacksOnlyRsaKeyExchange(conductOfServer(usual));
+    assertThrows(IllegalArgumentException.class, () -> GrpcJdkTls.build(withNoOther, keys));
   }
 
   /** The other end of the comparison in {@link GrpcWithoutBoringSslTest}. */
@@ -96,6 +122,11 @@ class GrpcRemedyTest {
     return GrpcSslContexts.forClient()
         .trustManager(Peer.trustManagers())
         .ciphers(Conduct.CHOSEN_SUITES);
+  }
+
+  private static boolean renegotiates(SslContext context) throws Exception {
+    var credentials = NettySslContextServerCredentials.create(context);
+    return GrpcPeer.whileServing(credentials, Conduct::renegotiates);
   }
 
   private static Conduct conductOfServer(SslContext context) throws Exception {

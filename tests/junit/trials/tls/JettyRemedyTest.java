@@ -2,11 +2,13 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.security.Security;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
@@ -93,7 +95,20 @@ class JettyRemedyTest {
     SslContextFactory.Server factory = mutual(withTwin());
     factory.setTrustStoreType(null);
 
-    assertThrows(IOException.class, factory::start);
+    String message = assertThrows(KeyStoreException.class, factory::start).getMessage();
+    assertTrue(message.contains("call setTrustStoreType"), message);
+  }
+
+  @Test
+  void dropsRsaKeyExchange() throws Exception {
+    var usual =
+        JettyTest.withFile(new SslContextFactory.Server(), "PKCS12", Twin.RSA.softwareFile());
+    SslContextFactory.Server remedied = withTwin();
+    usual.setExcludeCipherSuites();
+    remedied.setExcludeCipherSuites();
+
+    JettyTest.whileServing(remedied, Conduct::ofServer)
+        .assertLacksOnlyRsaKeyExchange(JettyTest.whileServing(usual, Conduct::ofServer));
   }
 
   /** The key manager PKIX searches by itself, so it needs the other remedy. */
@@ -116,9 +131,8 @@ class JettyRemedyTest {
     assertSame(keys, factory.getKeyStore());
   }
 
-  /** The reason why the remedy is not setSslContext. */
   @Test
-  void contextReplacesTrustStore() throws Exception {
+  void refusesContextThatWouldReplaceTrustStore() throws Exception {
     var factory = new SslContextFactory.Server();
     factory.setSslContext(
         Peer.whileJvmTrustsStranger(
@@ -130,6 +144,9 @@ class JettyRemedyTest {
 
     assertEquals(
         Set.of("TLSv1.3 stranger", "TLSv1.2 stranger"), conductOf(factory).accepted().keySet());
+    assertThrows(
+        UnsupportedOperationException.class,
+        () -> new HsmSslContextFactory().setSslContext(SSLContext.getDefault()));
   }
 
   private static Path fileOf(String label) throws Exception {

@@ -1,9 +1,16 @@
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.hsmbridge.testing.TestHsm;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -12,10 +19,16 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.security.AlgorithmConstraints;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.Test;
 
 /** {@link NettyJdkTls} against BoringSSL with the same key in software. */
@@ -37,6 +50,14 @@ class NettyRemedyTest {
     remedied.assertAcceptsOnlyPeer("h2", Twin.RSA);
   }
 
+  /** The JDK trusts the peer's own certificate without checking its algorithms. */
+  @Test
+  void admitsClientOfTrustedCa() throws Exception {
+    KeyManagerFactory client = Twin.EC.inSoftware();
+
+    assertTrue(withServer(Twin.RSA.inHsm(), (int port) -> Conduct.admits(port, client)));
+  }
+
   @Test
   void clientKeepsItsSettings() throws Exception {
     SslContext usual = client().keyManager(Twin.RSA.inSoftware()).build();
@@ -47,17 +68,27 @@ class NettyRemedyTest {
     remedied.assertAcceptsOnlyPeer("h2", Twin.RSA);
   }
 
-  /** On JDK 17, they include RSA key exchange, for which the HSM decrypts. */
   @Test
-  void keepsDefaultSuitesExceptChaCha20() throws Exception {
+  void keepsDefaultSuitesExceptRsaKeyExchangeAndChaCha20() throws Exception {
     KeyManagerFactory keys = Twin.RSA.inHsm();
     SslContext usual = SslContextBuilder.forServer(Twin.RSA.inSoftware()).build();
     SslContext remedied = NettyJdkTls.build(SslContextBuilder.forServer(keys), keys);
 
-    assertEquals(
-        NettyTest.whileServing(usual, Conduct::ofServer),
-        NettyTest.whileServing(remedied, Conduct::ofServer));
+    NettyTest.whileServing(remedied, Conduct::ofServer)
+        .assertLacksOnlyRsaKeyExchange(NettyTest.whileServing(usual, Conduct::ofServer));
+    assertEquals(Set.of("sign"), TestHsm.current().operations(Twin.RSA.label()).keySet());
     assertFalse(remedied.cipherSuites().contains("TLS_CHACHA20_POLY1305_SHA256"));
+  }
+
+  @Test
+  void refusesServerWithOnlyRsaKeyExchange() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    List<String> suites = List.of(Conduct.RSA_KEY_EXCHANGE);
+
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> NettyJdkTls.build(server(keys).ciphers(suites), keys));
+    assertEquals(suites, NettyJdkTls.build(client().ciphers(suites), keys).cipherSuites());
   }
 
   @Test
@@ -75,13 +106,37 @@ class NettyRemedyTest {
     assertThrows(UnsupportedOperationException.class, () -> NettyJdkTls.build(npn, keys));
   }
 
-  /** The reason for the option that the manual names. */
   @Test
-  void allowsRenegotiationUnlikeBoringSsl() throws Exception {
+  void refusesRenegotiationAsBoringSslDoes() throws Exception {
     SslContext usual = server(Twin.RSA.inSoftware()).build();
+    SslContext jdk = server(Twin.RSA.inSoftware()).sslProvider(SslProvider.JDK).build();
 
     assertFalse(NettyTest.whileServing(usual, Conduct::renegotiates));
-    assertTrue(withServer(Twin.RSA.inHsm(), Conduct::renegotiates));
+    assertTrue(NettyTest.whileServing(jdk, Conduct::renegotiates));
+    assertFalse(withServer(Twin.RSA.inHsm(), Conduct::renegotiates));
+    assertEquals(Map.of("sign", 1L), TestHsm.current().operations(Twin.RSA.label()));
+  }
+
+  @Test
+  void limitsEachKindOfEngineAndKeepsStartTls() throws Exception {
+    KeyManagerFactory keys = Twin.RSA.inHsm();
+    SslContext context = NettyJdkTls.build(server(keys).startTls(true), keys);
+    ByteBufAllocator allocator = ByteBufAllocator.DEFAULT;
+
+    assertNotNull(constraintsOf(context.newEngine(allocator)));
+    assertNotNull(constraintsOf(context.newEngine(allocator, Peer.HOST, 1)));
+    for (SslHandler handler :
+        List.of(
+            context.newHandler(allocator),
+            context.newHandler(allocator, Runnable::run),
+            context.newHandler(allocator, Peer.HOST, 1),
+            context.newHandler(allocator, Peer.HOST, 1, Runnable::run))) {
+      var channel = new EmbeddedChannel(handler);
+      channel.writeOutbound(Unpooled.copiedBuffer("220 Go ahead", US_ASCII));
+
+      assertEquals("220 Go ahead", channel.<ByteBuf>readOutbound().toString(US_ASCII));
+      assertNotNull(constraintsOf(handler.engine()));
+    }
   }
 
   @Test
@@ -132,6 +187,10 @@ class NettyRemedyTest {
         SelectorFailureBehavior.NO_ADVERTISE,
         SelectedListenerFailureBehavior.ACCEPT,
         "h2");
+  }
+
+  private static AlgorithmConstraints constraintsOf(SSLEngine engine) {
+    return engine.getSSLParameters().getAlgorithmConstraints();
   }
 
   private static Conduct conductOfClient(SslContext context) throws Exception {

@@ -99,8 +99,10 @@ final class Peer implements AutoCloseable {
 
   /** Lets the stranger stand for everybody whom the JVM's default CAs certify. */
   static <T> T whileJvmTrustsStranger(Callable<T> work) throws Exception {
-    keyStore("stranger");
-    System.setProperty("javax.net.ssl.trustStore", "stranger.jks");
+    KeyStore trusted = KeyStore.getInstance("JKS");
+    trusted.load(null, null);
+    trusted.setCertificateEntry("stranger", keyStore("stranger").getCertificate("stranger"));
+    System.setProperty("javax.net.ssl.trustStore", saved(trusted, "default-cas.jks"));
     try {
       return work.call();
     } finally {
@@ -162,8 +164,11 @@ final class Peer implements AutoCloseable {
     for (String alias : Collections.list(trusted.aliases())) {
       jks.setCertificateEntry(alias, trusted.getCertificate(alias));
     }
+    return saved(jks, "partners.jks");
+  }
 
-    Path file = Path.of("partners.jks").toAbsolutePath();
+  private static String saved(KeyStore jks, String name) throws Exception {
+    Path file = Path.of(name).toAbsolutePath();
     try (OutputStream out = Files.newOutputStream(file)) {
       jks.store(out, Application.PASSWORD);
     }

@@ -1,16 +1,11 @@
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.Security;
 import org.apache.catalina.Context;
 import org.apache.catalina.connector.Connector;
-import org.apache.catalina.core.AprLifecycleListener;
 import org.apache.catalina.startup.Tomcat;
+import org.apache.coyote.http2.Http2Protocol;
 import org.apache.tomcat.util.net.SSLHostConfig;
 import org.apache.tomcat.util.net.SSLHostConfigCertificate;
 import org.junit.jupiter.api.Test;
@@ -23,21 +18,30 @@ class TomcatTest {
     Handshake.tryAll(TomcatTest::serve);
   }
 
-  /** Tomcat's own server.xml has this listener, and its official image has the library. */
-  @Test
-  void servesWithNativeLibrary() throws Exception {
-    Connector connector = connector(hostInHsm("rsa"));
-    whileServingWithNativeLibrary(connector, port -> Peer.call(port, "TLSv1.3"));
-  }
-
   static String serve(Handshake handshake) throws Exception {
     Connector connector = connector(hostInHsm(handshake.label()));
-    return whileServing(new Tomcat(), connector, port -> Peer.call(port, handshake.protocol()));
+    return whileServing(connector, port -> Peer.call(port, handshake.protocol()));
   }
 
   static SSLHostConfig hostInHsm(String alias) {
     Security.addProvider(Application.HSM);
     return host("CloudHSM", System.getProperty("hsmbridge.keystore"), alias);
+  }
+
+  static SSLHostConfig hostInSoftware() throws Exception {
+    return host("PKCS12", Twin.RSA.softwareFile().toString(), Twin.RSA.label());
+  }
+
+  /** Returns a connector with mutual TLS, HTTP/2 and the suites that a team has chosen. */
+  static Connector mutual(SSLHostConfig host) throws Exception {
+    host.setCertificateVerification("required");
+    host.setTruststoreFile(Peer.trustStoreFile());
+    host.setTruststoreType("JKS");
+    host.setCiphers(String.join(",", Conduct.CHOSEN_SUITES));
+
+    Connector connector = connector(host);
+    connector.addUpgradeProtocol(new Http2Protocol());
+    return connector;
   }
 
   static SSLHostConfig host(String type, String file, String alias) {
@@ -52,7 +56,10 @@ class TomcatTest {
   }
 
   static Connector connector(SSLHostConfig host) {
-    var connector = new Connector();
+    return withTls(new Connector(), host);
+  }
+
+  static Connector withTls(Connector connector, SSLHostConfig host) {
     connector.setProperty("address", Peer.HOST);
     connector.setPort(0);
     connector.setProperty("SSLEnabled", "true");
@@ -61,35 +68,11 @@ class TomcatTest {
     return connector;
   }
 
-  /** The listener unloads the library when its Tomcat ends, so other tests get the JDK's TLS. */
-  static <T> T whileServingWithNativeLibrary(Connector connector, Clients<T> clients)
-      throws Exception {
-    var tomcat = new Tomcat();
-    tomcat.getServer().addLifecycleListener(new AprLifecycleListener());
-    copyNativeLibraryTo(tomcat.getServer().getCatalinaHome().toPath().resolve("bin"));
-    return whileServing(
-        tomcat,
-        connector,
-        port -> {
-          assertTrue(AprLifecycleListener.isAprAvailable(), "Tomcat has loaded Tomcat Native");
-          return clients.call(port);
-        });
+  static <T> T whileServing(Connector connector, Clients<T> clients) throws Exception {
+    return whileServing(new Tomcat(), connector, clients);
   }
 
-  /** Tomcat looks in its own folder. Only Debian's JDK would find Debian's library. */
-  private static void copyNativeLibraryTo(Path bin) throws IOException {
-    Files.createDirectories(bin);
-    try (var folders = Files.list(Path.of("/usr/lib"))) {
-      for (Path library : folders.map(each -> each.resolve("libtcnative-1.so")).toList()) {
-        Path copy = bin.resolve(library.getFileName());
-        if (Files.exists(library) && !Files.exists(copy)) {
-          Files.copy(library, copy);
-        }
-      }
-    }
-  }
-
-  private static <T> T whileServing(Tomcat tomcat, Connector connector, Clients<T> clients)
+  static <T> T whileServing(Tomcat tomcat, Connector connector, Clients<T> clients)
       throws Exception {
     tomcat.setSilent(true);
     tomcat.setConnector(connector);

@@ -9,13 +9,12 @@
     <dependency>
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-core</artifactId>
-      <!-- 11.0.18 and newer refuse Debian's Tomcat Native as too old. -->
-      <version>11.0.15</version>
+      <version>11.0.30</version>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-server</artifactId>
-      <version>12.1.15</version>
+      <version>12.1.16</version>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

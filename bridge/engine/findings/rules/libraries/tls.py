@@ -10,8 +10,7 @@ REMEDIES = (
         ("io.grpc.netty.shaded.io.netty.handler.ssl.PemPrivateKey",),
         NO_BYTES,
         "gRPC gives the key's bytes to BoringSSL. With `GrpcSslContexts`, pass your builder to `GrpcJdkTls.build`. "
-        "Otherwise start Java with the options in `grpc.options`, in production too. They include "
-        "`-Dio.grpc.netty.shaded.io.netty.handler.ssl.noOpenSsl=true`",
+        "Otherwise start Java with the options in `grpc.options`, which lies beside it, in production too",
         "tls/GrpcJdkTls.java",
     ),
     LibraryRemedy(
@@ -35,10 +34,8 @@ REMEDIES = (
         ("org.apache.tomcat.util.net.",),
         NO_BYTES,
         "With the JDK's TLS, Tomcat works without the key's bytes. With OpenSSL, as in its official image, it does not "
-        'start: give the connector `sslImplementationName="org.apache.tomcat.util.net.jsse.JSSEImplementation"`, or '
-        "use `TomcatJsse`. For mutual TLS, set `truststoreFile` and `truststoreType`: without a trust store, the JDK's "
-        "TLS admits all clients of the JVM's default CAs. It ignores `caCertificateFile`, `caCertificatePath`, "
-        "`certificateRevocationListPath` and `OpenSSLConf`",
+        "start. Use `TomcatJsse`, as a bean or in the connector's `sslImplementationName`. It chooses the JDK's TLS, "
+        "and refuses the settings with which that would admit other clients",
         "tls/TomcatJsse.java",
     ),
     LibraryRemedy(
