@@ -128,27 +128,44 @@ def test_tomcat_with_openssl_starts_only_with_the_jdks_tls(version, listener, pr
         assert "`TomcatJsse`" in notes["null-encoding"]["remedy"]
 
 
+def add_tomcat_jsse(terminal: Terminal, customizer: str) -> None:
+    """Copy the remedy into the service, with its bean for the profile ``jsse``."""
+    bean = f"""
+      @org.springframework.context.annotation.Bean
+      @org.springframework.context.annotation.Profile("jsse")
+      {customizer} jsse() {{
+        return TomcatJsse::configure;
+      }}
+    """
+    package = terminal.folder / "src/main/java/com/example/tls"
+    (package / "TomcatJsse.java").write_text(f"package com.example.tls;\n{TOMCAT_JSSE.read_text()}")
+    replace_in(package / "TlsServer.java", "class TlsServer {", f"class TlsServer {{{bean}")
+
+
+@pytest.mark.soak
+def test_the_newest_spring_boot_keeps_mutual_tls_with_the_bean(pristine_home, tmp_path, tmp_path_factory):
+    with terminal_for(pristine_home, tmp_path, "tls-server") as terminal:
+        terminal.types(block("tls-server-key").text)
+        add_tomcat_jsse(terminal, "org.springframework.boot.tomcat.TomcatConnectorCustomizer")
+        terminal.builds(block("tls-server-build").text, tmp_path_factory)
+
+        run = block("mutual-tls-run").text
+        with terminal.serves(run, SPRING_READY, SERVER_PORT="0", SPRING_PROFILES_INCLUDE="jsse") as ready:
+            assert "jsse" in ready.string.partition("profile")[2].splitlines()[0]
+            block("mutual-tls-answer").assert_shows(terminal.types(at_port(block("mutual-tls-call"), ready[1])))
+
+
 @pytest.mark.soak
 @needs("libtcnative")
 def test_spring_boot_3_with_tomcat_native_starts_only_with_the_bean(pristine_home, tmp_path, tmp_path_factory):
     run = block("tls-server-run").text
     variables = with_openssl(tmp_path)
-    bean = """
-      @org.springframework.context.annotation.Bean
-      @org.springframework.context.annotation.Profile("jsse")
-      org.springframework.boot.web.embedded.tomcat.TomcatConnectorCustomizer jsse() {
-        return TomcatJsse::configure;
-      }
-    """
 
     with terminal_for(pristine_home, tmp_path, "tls-server") as terminal:
         terminal.types(block("tls-server-key").text)
         replace_in(terminal.folder / "pom.xml", "4.2.1", "3.2.12")
         replace_in(terminal.folder / "pom.xml", "starter-webmvc", "starter-web")
-        package = terminal.folder / "src/main/java/com/example/tls"
-        remedy = TOMCAT_JSSE.read_text()
-        (package / "TomcatJsse.java").write_text(f"package com.example.tls;\n{remedy}")
-        replace_in(package / "TlsServer.java", "class TlsServer {", f"class TlsServer {{{bean}")
+        add_tomcat_jsse(terminal, "org.springframework.boot.web.embedded.tomcat.TomcatConnectorCustomizer")
         terminal.builds(block("tls-server-build").text, tmp_path_factory)
 
         with terminal.serves(run, SPRING_READY, SERVER_PORT="0", SPRING_PROFILES_ACTIVE="jsse", **variables) as ready:
