@@ -10,7 +10,7 @@
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>bom</artifactId>
-        <version>2.59.7</version>
+        <version>2.61.10</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -56,7 +56,7 @@
     <dependency>
       <groupId>software.amazon.encryption.s3</groupId>
       <artifactId>amazon-s3-encryption-client-java</artifactId>
-      <version>4.0.1</version>
+      <version>4.0.4</version>
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>

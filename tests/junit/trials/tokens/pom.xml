@@ -9,7 +9,7 @@
     <dependency>
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
-      <version>10.11.2</version>
+      <version>11.0</version>
     </dependency>
     <!-- Nimbus reads EC certificates with it. It is not registered as a provider. -->
     <dependency>
