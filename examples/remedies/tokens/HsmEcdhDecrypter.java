@@ -11,12 +11,29 @@ import java.util.Set;
 import javax.crypto.SecretKey;
 
 /**
- * Replaces Nimbus's {@code ECDHDecrypter}, which has one provider for the key agreement and for the
- * AES key wrap after it. Here the HSM does only the agreement.
+ * Replaces Nimbus's {@code ECDHDecrypter}, for ECDH-ES alone or with A128KW, A192KW or A256KW, on
+ * P-256, P-384 and P-521. The HSM does only the key agreement. Nimbus still refuses a sender's
+ * point that is not on the curve.
  *
- * <p>It needs {@code configure-jce --enable-ecdh-without-kdf}, and a key with {@code derive=true}.
- * Before Nimbus 10.10, delete the parameters {@code options} and {@code maxLength}, and the import
- * of {@code JWEDecrypterOption}.
+ * <pre>{@code
+ * jwt.decrypt(new HsmEcdhDecrypter(privateKey));
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> Decryption fails with {@code ECDH without a KDF is off}.
+ *
+ * <p><b>Reason:</b> Nimbus derives the token's key itself, so it needs the shared secret. Naming
+ * the provider is not enough, because Nimbus then gives the HSM the AES key wrap too.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The client needs {@code configure-jce --enable-ecdh-without-kdf}, and the key needs
+ *       {@code derive=true}. Each token's shared secret is then in the JVM's memory, as with a key
+ *       in software. The setting allows that for every key of the client that has
+ *       {@code derive=true}.
+ *   <li>It needs Nimbus 10.10 or newer. For an older one, delete the parameters {@code options} and
+ *       {@code maxLength}, and the import of {@code JWEDecrypterOption}.
+ * </ul>
  */
 public final class HsmEcdhDecrypter extends ECDHDecrypter {
   private final InSoftware inSoftware;

@@ -12,10 +12,26 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
 /**
- * Replaces java-jwt's {@code Algorithm.HMAC256}, {@code HMAC384} and {@code HMAC512}, which take
- * the key's bytes. The HSM takes tokens of up to about 16 KB.
+ * Replaces java-jwt's {@code Algorithm.HMAC256}, {@code HMAC384} and {@code HMAC512} for a key in
+ * the HSM.
  *
- * <pre>JWT.require(HsmHmac.hmac256(secretKey)).build().verify(token);</pre>
+ * <pre>{@code
+ * JWT.require(HsmHmac.hmac256(secretKey)).build().verify(token);
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> {@code Algorithm.HMAC256} throws {@code The Secret cannot be null}.
+ *
+ * <p><b>Reason:</b> java-jwt takes the key's bytes, which stay in the HSM.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The HSM takes tokens of up to about 16 KB. Longer ones fail verification.
+ *   <li>It takes a key of any length, as java-jwt does. Generate one that is at least as long as
+ *       the hash.
+ *   <li>In an outage of the HSM, each token fails with a {@code SignatureVerificationException}.
+ *       Its cause is then the HSM's exception. For a wrong signature, it has no cause.
+ * </ul>
  */
 public final class HsmHmac extends Algorithm {
   private final String macName;

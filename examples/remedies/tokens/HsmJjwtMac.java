@@ -16,15 +16,30 @@ import java.util.stream.Stream;
 import javax.crypto.SecretKey;
 
 /**
- * An HMAC key in the HSM, for jjwt. jjwt cannot see such a key's length, so it can neither choose
- * an algorithm nor refuse a key that is too short. This class does both. The HSM takes tokens of up
- * to about 16 KB.
+ * Replaces jjwt's {@code signWith} and {@code verifyWith} for an HMAC key in the HSM. Its builder
+ * and its parser take only the algorithms for which the key is long enough.
  *
- * <pre>
+ * <pre>{@code
  * HsmJjwtMac mac = new HsmJjwtMac("tokens", 256); // once
  * String token = mac.builder().subject("alice").compact();
  * mac.parser().build().parseSignedClaims(token);
- * </pre>
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> {@code signWith(key)} throws
+ * {@code Unable to determine a suitable MAC or Signature algorithm}. If you only name the
+ * algorithm, jjwt signs, but takes a key of any length.
+ *
+ * <p><b>Reason:</b> jjwt chooses by the key's algorithm, and cannot see its length. The HSM's key
+ * is a {@code GenericSecret}, as on
+ * <a href="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/88">a cluster</a>.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The HSM takes tokens of up to about 16 KB.
+ *   <li>The parser has one key. To rotate keys, return the HSM's keys from a {@code keyLocator} of
+ *       jjwt's own parser, which cannot check their length.
+ * </ul>
  */
 public final class HsmJjwtMac {
   private final SecretKey key;

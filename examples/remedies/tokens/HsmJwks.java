@@ -11,13 +11,32 @@ import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 
 /**
- * Makes JWKs of Nimbus that refer to a private key in the HSM, where Nimbus would copy its numbers.
- * Such a JWK can sign, and its JSON has only the public key. It cannot hold a secret key.
+ * Replaces Nimbus's ways to load or build the JWK of a key pair. Its JWK only refers to the private
+ * key in the HSM. It can sign, and it publishes what Nimbus would, with the certificate and its
+ * thumbprint.
  *
- * <pre>
+ * <pre>{@code
  * JWK jwk = HsmJwks.builder(publicKey, privateKey).keyID("2027-01").build();
- * JWKSource&lt;SecurityContext&gt; jwkSource = new ImmutableJWKSet&lt;&gt;(new JWKSet(jwk));
- * </pre>
+ * JWKSource<SecurityContext> jwkSource = new ImmutableJWKSet<>(new JWKSet(jwk));
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> {@code JWK.load}, {@code JWKSet.load}, {@code RSAKey.load}, {@code ECKey.load}
+ * and the builders' {@code privateKey} throw a {@code NullPointerException}:
+ * {@code "bigInt" is null}. So do Spring Security's {@code NimbusJwtEncoder.withKeyPair}, and the
+ * {@code JWKSource} bean of the Authorization Server's guide.
+ *
+ * <p><b>Reason:</b> They copy the key's secret numbers, which stay in the HSM.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>In Spring, this is enough for RS256: the Authorization Server and the constructor of
+ *       {@code NimbusJwtEncoder} take the source above. For PS256 and ES256, the encoder must also
+ *       name the provider, as the remedy {@code HsmJwtEncoder} does.
+ *   <li>In place of {@code JWKSet.load}, call {@code load} for each alias that you want to publish.
+ *   <li>CloudHSM's keystore ignores a key's password, so {@code load} gives the key of any alias.
+ *   <li>A secret key in the HSM cannot become a JWK.
+ * </ul>
  */
 public final class HsmJwks {
   private HsmJwks() {}
@@ -47,7 +66,7 @@ public final class HsmJwks {
         : builder(jwk.toECKey(), privateKey).keyID(alias).keyStore(keyStore).build();
   }
 
-  // Only a constructor takes the key without copying it. Nimbus 9.37 and 10 both have this one.
+  // Only a constructor takes the key without copying it. Nimbus 9.37 to 11 all have this one.
   @SuppressWarnings("deprecation")
   private static RSAKey.Builder builder(RSAKey jwk, PrivateKey privateKey) {
     requireAlgorithm("RSA", privateKey);

@@ -43,10 +43,34 @@ import org.springframework.security.oauth2.jwt.JwtEncodingException;
 import org.springframework.util.StringUtils;
 
 /**
- * Replaces Spring Security's {@code NimbusJwtEncoder}, which is final and cannot name a provider.
- * It selects the same key, and writes the same header and claims.
+ * Replaces Spring Security's {@code NimbusJwtEncoder}, as your {@code JwtEncoder} bean or in the
+ * Authorization Server's {@code JwtGenerator}. It selects the same key, and writes the same header
+ * and claims. So a type such as {@code at+jwt}, the key's ID and the rotation of keys work as
+ * before, also from a key in software to one in the HSM.
  *
- * <pre>JwtEncoder encoder = new HsmJwtEncoder(jwkSource); // with the JWKs of HsmJwks</pre>
+ * <pre>{@code
+ * JwtEncoder withPairs = new HsmJwtEncoder(jwkSource);
+ *
+ * JwsHeader header = JwsHeader.with(MacAlgorithm.HS256).keyId("2027-01").build();
+ * JwtEncoder withSecret = HsmJwtEncoder.withSecretKey("tokens", 256, header);
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> PS256 fails with {@code Failed to sign the JWT}, and ES256 may fail with AWS.
+ * For HS256, {@code withSecretKey} throws a {@code NullPointerException}: {@code "key" is null}.
+ *
+ * <p><b>Reason:</b> Spring's encoder is final, names no provider, and copies a secret key. For
+ * RSA-PSS, the JDK chooses its own provider before it sees the key. For ECDSA, it may give the
+ * HSM's key to its own provider too.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The JWK of a pair must only refer to the HSM's key, and Nimbus's builders copy it. The
+ *       remedy {@code HsmJwks} makes such JWKs. For RS256, they are enough without this encoder.
+ *   <li>With a secret key, an encoder has one key, and a token has at most about 16 KB.
+ *   <li>It only signs. {@code NimbusJwtDecoder.withSecretKey} takes the HSM's key, but cannot check
+ *       its length.
+ * </ul>
  */
 public final class HsmJwtEncoder implements JwtEncoder {
   private static final String PROVIDER = "CloudHSM";
@@ -70,7 +94,10 @@ public final class HsmJwtEncoder implements JwtEncoder {
     this(jwkSource, JwsHeader.with(SignatureAlgorithm.RS256).build());
   }
 
-  /** Replaces {@code withKeyPair}. The header is for callers that pass none. */
+  /**
+   * Replaces {@code withKeyPair}. The header is for callers that pass none. For the same tokens,
+   * give it the algorithm and the type {@code JWT}, and give the JWK {@code keyIDFromThumbprint}.
+   */
   public HsmJwtEncoder(JWKSource<SecurityContext> jwkSource, JwsHeader defaultHeader) {
     this(Objects.requireNonNull(jwkSource), null, defaultHeader);
   }
@@ -84,7 +111,8 @@ public final class HsmJwtEncoder implements JwtEncoder {
 
   /**
    * Replaces {@code withSecretKey}. It finds the key by its label and its length, so that the HSM
-   * confirms the length. The header gives the key its algorithm and its ID.
+   * confirms the length. The header gives the key its algorithm, and the ID that Spring would
+   * compute from the key's bytes.
    */
   public static HsmJwtEncoder withSecretKey(String label, int bits, JwsHeader defaultHeader)
       throws GeneralSecurityException, IOException, AddAttributeException, JOSEException {

@@ -23,14 +23,29 @@ import javax.crypto.spec.PSource;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Replaces jjwt's RSA-OAEP and RSA-OAEP-256. It decrypts each token's key into memory, as with a
- * key in software, instead of unwrapping it into the HSM. The private key needs {@code
- * decrypt=true}. It gives up RSA1_5, which AWS refuses in FIPS mode.
+ * Replaces jjwt's RSA-OAEP and RSA-OAEP-256. The HSM decrypts each token's key instead of
+ * unwrapping it.
  *
- * <pre>JwtParser parser = HsmRsaOaep.parser().decryptWith(privateKey).build();</pre>
+ * <pre>{@code
+ * JwtParser parser = HsmRsaOaep.parser().decryptWith(privateKey).build();
+ * }</pre>
  *
- * <p>To admit fewer algorithms, pass the constants of this class to the builder's {@code key()}, in
- * place of those of {@code Jwts.KEY}.
+ * <p><b>Symptom:</b> Decryption throws a {@code WeakKeyException}:
+ * {@code The provided key has a length of 0 bits}.
+ *
+ * <p><b>Reason:</b> jjwt unwraps the token's key into the HSM, where it cannot read the bytes, and
+ * never destroys it.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The private key needs {@code decrypt=true}. Each token's key is in the JVM's memory, as
+ *       with a key in software.
+ *   <li>It refuses RSA1_5, as AWS does in FIPS mode.
+ *   <li>The builder is jjwt's own, so this class cannot stop you from adding the RSA algorithms of
+ *       {@code Jwts.KEY} again. They open no token, and let any sender fill the HSM with keys. To
+ *       admit fewer algorithms, pass the constants of this class to the builder's {@code key()}.
+ * </ul>
  */
 public final class HsmRsaOaep implements KeyAlgorithm<PublicKey, PrivateKey> {
   public static final HsmRsaOaep RSA_OAEP = new HsmRsaOaep(Jwts.KEY.RSA_OAEP, "SHA-1");

@@ -12,12 +12,20 @@ import java.util.function.Supplier;
 
 /**
  * Wraps java-jwt's algorithm for PS256 to PS512, or ES256 to ES512, and signs in the HSM. The
- * wrapped algorithm still gives the key ID, and verifies. It gives up nothing.
+ * wrapped algorithm still gives the key's ID, and verifies.
  *
- * <pre>
- * new HsmSignature(Algorithm.RSA256PSS(publicKey, null), () -&gt; privateKey);
+ * <pre>{@code
+ * new HsmSignature(Algorithm.RSA256PSS(publicKey, null), () -> privateKey);
  * new HsmSignature(Algorithm.ECDSA256(keyProvider), keyProvider::getPrivateKey);
- * </pre>
+ * }</pre>
+ *
+ * <p><b>Symptom:</b> PS256 fails with {@code The Token's Signature couldn't be generated}. ES256
+ * may fail with AWS.
+ *
+ * <p><b>Reason:</b> java-jwt has no option for a provider. For RSA-PSS, the JDK chooses its own
+ * provider before it sees the key. For ECDSA, it may give the HSM's key to its own provider too.
+ *
+ * <p><b>Limits:</b> It signs only with a key of the HSM. The tokens stay the same.
  */
 public final class HsmSignature extends Algorithm {
   private static final String PROVIDER = "CloudHSM";

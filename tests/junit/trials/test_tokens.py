@@ -73,14 +73,23 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.servesTokensAndKeys",
-        "tokens/HsmJwtEncoder.java",
+        "tokens/HsmJwks.java",
     ),
     spring(
-        "sign PS256, ES256 and HS256",
+        "sign PS256 and ES256",
         "SpringSecurityTest.signsEs256",
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.encodesAlike",
+        "tokens/HsmJwtEncoder.java",
+        link="tokens/HsmJwks.java",
+    ),
+    spring(
+        "sign HS256",
+        "SpringSecurityTest.signsHs256",
+        Result.FAILS,
+        "null-encoding",
+        "SpringRemedyTest.macsAlike",
         "tokens/HsmJwtEncoder.java",
     ),
     server(
@@ -89,8 +98,7 @@ TRIALS = (
         Result.FAILS,
         "null-encoding",
         "SpringRemedyTest.servesTokensAndKeys",
-        "tokens/HsmJwtEncoder.java",
-        link="tokens/HsmJwks.java",
+        "tokens/HsmJwks.java",
     ),
     jjwt("sign RS256", "JjwtTest.signsRs256"),
     jjwt(
@@ -133,7 +141,7 @@ TRIALS = (
         Result.FAILS,
         "ecdh-plain-key",
         "EcdhRemedyTest.decryptsAlikeWithJjwt",
-        "tokens/HsmEcdhDecrypter.java",
+        "tokens/HsmJjwt.java",
         is_alone=True,
     ),
     jjwt(
@@ -203,7 +211,7 @@ TRIALS = (
         Result.FAILS,
         "ecdh-plain-key",
         "EcdhRemedyTest.decryptsAlikeWithJose4j",
-        "tokens/HsmEcdhDecrypter.java",
+        "tokens/HsmJose4j.java",
         is_alone=True,
     ),
     jose4j(
@@ -217,7 +225,7 @@ TRIALS = (
     ),
 )
 
-# The manual says these too, but they have no row of their own.
+# The manual or a remedy's header says these too, but they have no row of their own.
 VARIANTS = (
     *(
         library(
@@ -243,7 +251,6 @@ VARIANTS = (
     nimbus("`dir` with much data", "NimbusTest.encryptsTooMuchDirectly", Result.FAILS, "too-much-data"),
     nimbus("`dir` with CBC", "NimbusTest.encryptsDirectlyWithCbc", Result.FAILS, message="is not supported"),
     spring("in place of withKeyPair", "SpringSecurityTest.signsLikeWithKeyPair"),
-    spring("sign HS256", "SpringSecurityTest.signsHs256", Result.FAILS, "null-encoding"),
     spring("sign PS256", "SpringSecurityTest.signsPs256", Result.FAILS, "null-encoding"),
     spring(
         "sign PS256 with a handle", "SpringSecurityTest.signsPs256WithHandle", Result.FAILS, "key-in-other-provider"
@@ -295,7 +302,7 @@ def test_the_variant_ends_as_the_manual_says(variant, outcomes):
     check_trial(variant, outcomes)
 
 
-def test_the_page_quotes_real_messages(outcomes):
+def test_the_remedies_quote_real_messages(outcomes):
     check_messages(TRIALS, outcomes)
 
 

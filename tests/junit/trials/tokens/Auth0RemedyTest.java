@@ -1,8 +1,10 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.auth0.jwt.JWT;
 import com.auth0.jwt.algorithms.Algorithm;
+import com.auth0.jwt.exceptions.SignatureVerificationException;
 import com.auth0.jwt.interfaces.RSAKeyProvider;
 import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
@@ -74,6 +76,17 @@ class Auth0RemedyTest {
 
     assertEquals(Tokens.SUBJECT, subjectOf(padded, usual));
     assertEquals(Tokens.SUBJECT, subjectOf(padded, HsmHmac.hmac256(secret.inHsm())));
+  }
+
+  @Test
+  void tellsAnOutageFromAWrongMac() throws Exception {
+    Algorithm remedy = HsmHmac.hmac256(Twins.secret(256).inHsm());
+    String valid = token(remedy);
+    String forged = token(Algorithm.HMAC256("another"));
+
+    var wrong = assertThrows(SignatureVerificationException.class, () -> subjectOf(forged, remedy));
+    assertNull(wrong.getCause());
+    Twins.assertShowsOutage("sign", () -> subjectOf(valid, remedy));
   }
 
   private static void assertVerifiesAlike(Algorithm usual, Algorithm remedy, String valid) {

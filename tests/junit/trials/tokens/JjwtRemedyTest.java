@@ -88,7 +88,7 @@ class JjwtRemedyTest {
     assertThrows(JwtException.class, () -> mac.parser().build().parse(token));
   }
 
-  /** What the page says of rotation, for which HsmJjwtMac has nothing. */
+  /** What the limits of HsmJjwtMac say of rotation. */
   @Test
   void takesAMacKeyOfAnyLengthFromAKeyLocator() throws Exception {
     Twins.Secret weak = Twins.secret(128);
@@ -144,6 +144,14 @@ class JjwtRemedyTest {
     assertEquals(Tokens.SUBJECT, open(inHsm, pair.inHsm(), token));
     var inSoftware = HsmRsaOaep.parser().provider(Security.getProvider("SunJCE"));
     assertEquals(Tokens.SUBJECT, open(inSoftware, pair.inSoftware(), token));
+  }
+
+  @Test
+  void showsAnOutage() throws Exception {
+    Twins.Pair pair = Twins.pair("known-rsa");
+    String token = Envelopes.byNimbus(pair.publicKey(), "RSA-OAEP-256", "A256GCM");
+
+    Twins.assertShowsOutage("decrypt", () -> open(HsmRsaOaep.parser(), pair.inHsm(), token));
   }
 
   private static String sign(JwtBuilder builder, String algorithm, PrivateKey key) {

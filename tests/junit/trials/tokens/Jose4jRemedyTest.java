@@ -29,6 +29,22 @@ class Jose4jRemedyTest {
         Envelopes.withRsa(), Jose4jRemedyTest::inSoftware, Jose4jRemedyTest::inHsm);
   }
 
+  @Test
+  void refusesRsa15AsTheLibraryDoes() throws Exception {
+    Twins.Pair pair = Twins.pair("known-rsa");
+    String token = Envelopes.byNimbus(pair.publicKey(), "RSA1_5", "A256GCM");
+
+    Twins.assertBothRefuse(() -> inSoftware(pair, token), () -> inHsm(pair, token));
+  }
+
+  @Test
+  void showsAnOutage() throws Exception {
+    Twins.Pair pair = Twins.pair("known-rsa");
+    String token = Envelopes.byNimbus(pair.publicKey(), "RSA-OAEP-256", "A256GCM");
+
+    Twins.assertShowsOutage("decrypt", () -> inHsm(pair, token));
+  }
+
   private static String signInHsm(String algorithm, Twins.Pair pair) throws Exception {
     JsonWebSignature jws = Jose4jTest.signature(algorithm, pair.inHsm());
     jws.setProviderContext(HsmJose4j.forSigning());

@@ -74,7 +74,7 @@ class SpringSecurityTest {
     encoder.encode(JwtEncoderParameters.from(claims));
   }
 
-  /** What the page says of HsmJwtEncoder in place of withKeyPair, which only Boot 4 has. */
+  /** What HsmJwtEncoder says to do in place of withKeyPair, which only Boot 4 has. */
   @Test
   void signsLikeWithKeyPair() throws Exception {
     Twins.Pair pair = Twins.pair("known-ec");

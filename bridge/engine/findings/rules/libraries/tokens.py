@@ -2,7 +2,16 @@
 
 from bridge.engine.findings.rules.libraries.remedy import LEAKED_KEYS, NO_BYTES, NO_PROVIDER, LibraryRemedy
 
+_ECDH = ("ecdh-plain-key", "provider-by-key-ec")
+
 REMEDIES = (
+    LibraryRemedy(
+        ("org.springframework.security.oauth2.jwt.NimbusJwtEncoder.withKeyPair",),
+        NO_BYTES,
+        "Spring Security copies the key. Build the JWK with `HsmJwks`, and pass its source to the constructor of "
+        "`NimbusJwtEncoder`. For PS256 or ES256, pass it to `HsmJwtEncoder` instead",
+        "tokens/HsmJwks.java",
+    ),
     LibraryRemedy(
         ("org.springframework.security.oauth2.jwt.",),
         NO_BYTES,
@@ -35,11 +44,25 @@ REMEDIES = (
         "#tokens-under-an-aes-key",
     ),
     LibraryRemedy(
-        ("com.nimbusds.jose.crypto.impl.ECDH", "io.jsonwebtoken.impl.security.Ecdh", "org.jose4j.jwe.Ecdh"),
-        ("ecdh-plain-key", "provider-by-key-ec"),
-        "The library has its own KDF, so pass `--enable-ecdh-without-kdf` to `configure-jce`. Then use "
-        "`HsmEcdhDecrypter` in Nimbus, `HsmJjwt.ecdhKey` in jjwt, or `HsmJose4j.forDecrypting` in jose4j",
+        ("com.nimbusds.jose.crypto.impl.ECDH",),
+        _ECDH,
+        "Nimbus has its own KDF, so pass `--enable-ecdh-without-kdf` to `configure-jce`. Then use "
+        "`HsmEcdhDecrypter` in place of `ECDHDecrypter`",
         "tokens/HsmEcdhDecrypter.java",
+    ),
+    LibraryRemedy(
+        ("io.jsonwebtoken.impl.security.Ecdh",),
+        _ECDH,
+        "jjwt has its own KDF, so pass `--enable-ecdh-without-kdf` to `configure-jce`. Then pass "
+        "`HsmJjwt.ecdhKey(key)` to `decryptWith`",
+        "tokens/HsmJjwt.java",
+    ),
+    LibraryRemedy(
+        ("org.jose4j.jwe.Ecdh",),
+        _ECDH,
+        "jose4j has its own KDF, so pass `--enable-ecdh-without-kdf` to `configure-jce`. Then pass "
+        "`HsmJose4j.forDecrypting()` to `setProviderContext`",
+        "tokens/HsmJose4j.java",
     ),
     LibraryRemedy(
         ("com.nimbusds.jose.crypto.",),
@@ -67,13 +90,7 @@ REMEDIES = (
     ),
     LibraryRemedy(
         ("com.auth0.jwt.",),
-        ("key-in-other-provider",),
-        "java-jwt has no option for a provider. Wrap its `Algorithm` in `HsmSignature`",
-        "tokens/HsmSignature.java",
-    ),
-    LibraryRemedy(
-        ("com.auth0.jwt.",),
-        ("provider-by-key-ec",),
+        NO_PROVIDER,
         "java-jwt has no option for a provider. Wrap its `Algorithm` in `HsmSignature`",
         "tokens/HsmSignature.java",
     ),
