@@ -3,6 +3,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.security.Security;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
@@ -10,7 +11,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Protects an AES key in software with an AES key of the HSM, for a library that needs a key's
- * bytes, such as Spring's AES encryptors. While the program runs, that data key is in its memory.
+ * bytes. Seal the key that you use today, and your stored data still open.
  *
  * <pre>{@code
  * // Once. Store the result, and delete every other copy of the data key.
@@ -20,6 +21,27 @@ import javax.crypto.spec.SecretKeySpec;
  * SecretKey dataKey = DataKeys.open(hsmKey, "invoices", stored);
  * BytesEncryptor encryptor = AesGcmBytesEncryptor.withSecretKey(dataKey).build();
  * }</pre>
+ *
+ * <p><b>Symptom:</b> Spring Security's {@code AesGcmBytesEncryptor}, {@code AesCbcBytesEncryptor}
+ * and {@code AesBytesEncryptor} throw {@code IllegalArgumentException: Missing argument}.
+ *
+ * <p><b>Reason:</b> They copy the key's bytes, which stay in the HSM.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The HSM protects the data key only at rest. Whoever reads the JVM's memory can decrypt all
+ *       data without the HSM.
+ *   <li>The HSM's key needs {@code encrypt=true} and {@code decrypt=true}. It cannot be an RSA
+ *       pair, because anybody with the public key could replace the data key with their own.
+ *   <li>It cannot choose the cipher for your data. For new data, take GCM: CBC does not notice
+ *       changes.
+ *   <li>It opens no key if CloudHSM comes before the other providers of AES, because the JDK would
+ *       then give the HSM the data too.
+ *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
+ *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
+ *   <li>An outage of the HSM is an unchecked exception, and damage is a checked one.
+ * </ul>
  */
 public final class DataKeys {
   private static final int IV_BYTES = 12;
@@ -49,6 +71,7 @@ public final class DataKeys {
   /** Returns the data key, unless somebody has changed or replaced what was stored. */
   public static SecretKey open(SecretKey hsmKey, String name, byte[] stored)
       throws GeneralSecurityException {
+    refuseHsmAsFirstProvider();
     if (stored.length <= IV_BYTES + TAG_BITS / Byte.SIZE) {
       throw new GeneralSecurityException("The stored key is too short");
     }
@@ -61,5 +84,12 @@ public final class DataKeys {
   /** Keeps other ciphertexts of the HSM's key from passing as this data key. */
   private static byte[] purpose(String name) {
     return ("data key " + name).getBytes(UTF_8);
+  }
+
+  private static void refuseHsmAsFirstProvider() {
+    if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
+      throw new IllegalStateException(
+          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+    }
   }
 }

@@ -2,12 +2,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.Provider;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.util.Map;
 import java.util.Objects;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
+import software.amazon.encryption.s3.S3EncryptionClientException;
 import software.amazon.encryption.s3.algorithms.AlgorithmSuite;
 import software.amazon.encryption.s3.materials.DataKeyStrategy;
 import software.amazon.encryption.s3.materials.DecryptDataKeyStrategy;
@@ -19,14 +22,34 @@ import software.amazon.encryption.s3.materials.RawKeyring;
 
 /**
  * Replaces {@code aesKey} and {@code AesKeyring} of the S3 Encryption Client for a key of the HSM.
- * It stores the IV that the HSM has used, in their format. Threads can share it.
+ * A client with the same key in software reads its objects, and the reverse, with or without key
+ * commitment. Ranges work, and so do {@code materialsDescription} and
+ * {@code additionalDecryptionKeyMaterial}, also with an older key in software. Threads can share
+ * it.
  *
  * <pre>{@code
  * Keyring keyring = HsmAesKeyring.builder().wrappingKey(key).build();
  * S3Client s3 = S3EncryptionClient.builderV4().keyring(keyring).build();
  * }</pre>
  *
- * <p>It reads no legacy wrapping algorithm. Additional keys may be in the HSM or in software.
+ * <p><b>Symptom:</b> The client <b>stores objects that nobody can read</b>:
+ * {@code Unable to AES/GCM unwrap}.
+ *
+ * <p><b>Reason:</b> It encrypts the data key in the HSM, but stores its own IV, which the HSM
+ * ignores.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The key needs {@code encrypt=true} and {@code decrypt=true}. Each data key is in the JVM's
+ *       memory.
+ *   <li>It reads none of the legacy wrapping algorithms. Encrypt such objects again while you still
+ *       have the key in software.
+ *   <li>It refuses CloudHSM as the client's {@code cryptoProvider}, or as the first provider of
+ *       AES, because the HSM would then get the content too.
+ *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
+ *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
+ * </ul>
  */
 public final class HsmAesKeyring extends RawKeyring<SecretKey> {
   private static final int IV_BYTES = 12;
@@ -86,6 +109,15 @@ public final class HsmAesKeyring extends RawKeyring<SecretKey> {
     return (suite.isCommitting() ? "115" : "AES/GCM/NoPadding").getBytes(UTF_8);
   }
 
+  private static void refuseHsmForContent(Provider named) {
+    Provider provider = named != null ? named : Security.getProviders("KeyGenerator.AES")[0];
+    if (provider.getName().equals("CloudHSM")) {
+      throw new S3EncryptionClientException(
+          "CloudHSM must not get the content. Register it last, and do not make it the client's"
+              + " cryptoProvider");
+    }
+  }
+
   private final class Strategy extends DataKeyStrategy {
     @Override
     public String keyProviderInfo() {
@@ -99,6 +131,7 @@ public final class HsmAesKeyring extends RawKeyring<SecretKey> {
 
     @Override
     public EncryptionMaterials modifyMaterials(EncryptionMaterials materials) {
+      refuseHsmForContent(materials.cryptoProvider());
       return modifyMaterialsForRawKeyring(materials);
     }
 
@@ -128,6 +161,8 @@ public final class HsmAesKeyring extends RawKeyring<SecretKey> {
     @Override
     public byte[] decryptDataKey(DecryptionMaterials materials, byte[] stored)
         throws GeneralSecurityException {
+      refuseHsmForContent(materials.cryptoProvider());
+
       if (stored.length < IV_BYTES + TAG_BITS / Byte.SIZE) {
         throw new GeneralSecurityException("The encrypted data key is too short");
       }

@@ -9,6 +9,7 @@ import com.amazonaws.encryptionsdk.jce.JceMasterKey;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.util.Map;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
@@ -17,15 +18,37 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Replaces a {@code JceMasterKey} or a raw keyring of the AWS Encryption SDK for an AES key of the
- * HSM. It stores the IV that the HSM has used, in their format. Threads can share it.
+ * HSM. With the same key and names, it reads the messages that those two have made in software, and
+ * they read its messages. Threads can share it.
  *
  * <pre>{@code
  * crypto.encryptData(new HsmMasterKey(key, "acme", "invoices"), plaintext, context);
  * }</pre>
  *
- * <p>It is no keyring, so combine it with other keys through {@code MultipleProviderFactory}. It
- * cannot read messages whose manager had {@code requiredEncryptionContextKeys}. It uses two classes
- * that the SDK calls internal.
+ * <p><b>Symptom:</b> A {@code JceMasterKey} <b>encrypts without an error, but can never
+ * decrypt</b>: {@code Unable to decrypt any data keys}. A raw keyring fails at once.
+ *
+ * <p><b>Reason:</b> The master key stores its own IV, which the HSM ignores. The keyring needs the
+ * key's bytes, which stay in the HSM.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The key needs {@code encrypt=true} and {@code decrypt=true}. Each data key is in the JVM's
+ *       memory.
+ *   <li>It is no keyring, so combine it with other keys through {@code MultipleProviderFactory}.
+ *   <li>It cannot read messages whose materials manager had {@code requiredEncryptionContextKeys},
+ *       because the SDK takes the missing context only for a keyring. Encrypt those again while you
+ *       still have the key in software.
+ *   <li>It refuses to work if CloudHSM comes before the other providers of AES, because the JDK
+ *       would then give the HSM the data too.
+ *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
+ *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
+ *   <li>It uses two classes that the SDK calls internal.
+ *   <li>It is only for AES. A {@code JceMasterKey} with an RSA pair and
+ *       {@code RSA/ECB/OAEPWithSHA-256AndMGF1Padding} works as it is, but anybody with the public
+ *       key can then make a message that you accept.
+ * </ul>
  */
 public final class HsmMasterKey extends JceMasterKey {
   private static final int IV_BYTES = 12;
@@ -37,6 +60,7 @@ public final class HsmMasterKey extends JceMasterKey {
   /** Messages store the two names, which a raw keyring calls its namespace and its name. */
   public HsmMasterKey(SecretKey key, String providerId, String keyId) {
     super(providerId, keyId, JceKeyCipher.aesGcm(key));
+    refuseHsmAsFirstProvider();
     this.key = key;
   }
 
@@ -82,5 +106,12 @@ public final class HsmMasterKey extends JceMasterKey {
     byte[] name = getKeyId().getBytes(UTF_8);
     ByteBuffer information = ByteBuffer.allocate(name.length + 2 * Integer.BYTES + IV_BYTES);
     return information.put(name).putInt(TAG_BITS).putInt(IV_BYTES).put(iv).array();
+  }
+
+  private static void refuseHsmAsFirstProvider() {
+    if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
+      throw new IllegalStateException(
+          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+    }
   }
 }

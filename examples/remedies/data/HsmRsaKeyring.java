@@ -2,15 +2,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.Provider;
 import java.security.SecureRandom;
+import java.security.Security;
 import java.security.spec.MGF1ParameterSpec;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
+import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
+import software.amazon.encryption.s3.S3EncryptionClientException;
 import software.amazon.encryption.s3.algorithms.AlgorithmSuite;
 import software.amazon.encryption.s3.materials.DataKeyStrategy;
 import software.amazon.encryption.s3.materials.DecryptDataKeyStrategy;
@@ -24,15 +29,33 @@ import software.amazon.encryption.s3.materials.RsaKeyring;
 
 /**
  * Replaces {@code rsaKeyPair} and {@code RsaKeyring} of the S3 Encryption Client for a private key
- * of the HSM. It has their format, but decrypts where they unwrap. Threads can share it.
+ * of the HSM. A client with the same key in software reads its objects, and the reverse, with or
+ * without key commitment. Ranges work, and so do {@code materialsDescription} and
+ * {@code additionalDecryptionKeyMaterial}, also with an older key in software. Threads can share
+ * it.
  *
  * <pre>{@code
  * Keyring keyring = HsmRsaKeyring.builder().wrappingKeyPair(new PartialRsaKeyPair(pair)).build();
  * S3Client s3 = S3EncryptionClient.builderV4().keyring(keyring).build();
  * }</pre>
  *
- * <p>It reads no legacy wrapping algorithm. Additional keys may be in the HSM or in software. The
- * client allows a custom suffix for a new instruction file only with its own {@code RsaKeyring}.
+ * <p><b>Symptom:</b> The client stores objects, but reading fails with
+ * {@code Unable to RSA-OAEP-SHA1 unwrap}. The objects are not lost: this keyring reads them.
+ *
+ * <p><b>Reason:</b> The client unwraps the data key and an algorithm's name as one AES key, whose
+ * length the HSM refuses. This keyring decrypts them instead.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>The private key needs {@code decrypt=true}. Each data key is in the JVM's memory.
+ *   <li>It reads none of the legacy wrapping algorithms. Encrypt such objects again while you still
+ *       have the key in software.
+ *   <li>It refuses CloudHSM as the client's {@code cryptoProvider}, or as the first provider of
+ *       AES, because the HSM would then get the content too.
+ *   <li>{@code reEncryptInstructionFile} takes a custom suffix only if the new keyring is the
+ *       client's own {@code RsaKeyring}.
+ * </ul>
  */
 public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
   private static final OAEPParameterSpec OAEP =
@@ -94,6 +117,15 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
     return (suite.isCommitting() ? "115" : "AES/GCM/NoPadding").getBytes(UTF_8);
   }
 
+  private static void refuseHsmForContent(Provider named) {
+    Provider provider = named != null ? named : Security.getProviders("KeyGenerator.AES")[0];
+    if (provider.getName().equals("CloudHSM")) {
+      throw new S3EncryptionClientException(
+          "CloudHSM must not get the content. Register it last, and do not make it the client's"
+              + " cryptoProvider");
+    }
+  }
+
   private final class Strategy extends DataKeyStrategy {
     @Override
     public String keyProviderInfo() {
@@ -107,6 +139,7 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
 
     @Override
     public EncryptionMaterials modifyMaterials(EncryptionMaterials materials) {
+      refuseHsmForContent(materials.cryptoProvider());
       return modifyMaterialsForRawKeyring(materials);
     }
 
@@ -125,6 +158,8 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
     @Override
     public byte[] decryptDataKey(DecryptionMaterials materials, byte[] stored)
         throws GeneralSecurityException {
+      refuseHsmForContent(materials.cryptoProvider());
+
       PartialRsaKeyPair pair = findKeyMaterialForDecryption(materials, ownKey);
       // An additional key may be in software, so the JDK chooses its provider.
       Cipher cipher =
@@ -132,7 +167,12 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
               ? Cipher.getInstance("RSA/ECB/OAEPPadding", "CloudHSM")
               : Cipher.getInstance("RSA/ECB/OAEPPadding");
       cipher.init(Cipher.DECRYPT_MODE, pair.getPrivateKey(), OAEP);
-      byte[] plain = cipher.doFinal(stored);
+      byte[] plain;
+      try {
+        plain = cipher.doFinal(stored);
+      } catch (BadPaddingException | IllegalBlockSizeException damaged) {
+        plain = new byte[0]; // A wrong padding gets the same exception as a wrong content.
+      }
 
       // The format is the data key's length in one byte, the data key, and the name.
       byte[] name = nameOf(materials.algorithmSuite());
@@ -141,7 +181,8 @@ public final class HsmRsaKeyring extends RawKeyring<PartialRsaKeyPair> {
       if (!AES_KEY_BYTES.contains(length)
           || plain.length < end + name.length
           || !MessageDigest.isEqual(name, Arrays.copyOfRange(plain, end, end + name.length))) {
-        throw new GeneralSecurityException("This is no data key for the object's algorithm");
+        throw new GeneralSecurityException(
+            "The data key is damaged, or is for another key pair or algorithm");
       }
       return Arrays.copyOfRange(plain, 1, end);
     }

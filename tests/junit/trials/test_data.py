@@ -182,13 +182,15 @@ def test_the_remedies_cause_not_even_a_note(outcomes):
     found = {(test, name) for test in in_fips_mode for name in outcomes[test].findings()}
 
     assert found == {
+        ("CmsEnvelopeRemedyTest.aSenderRefusesCloudHsm", "missing-service"),
+        ("CmsEnvelopeRemedyTest.aSenderRefusesCloudHsm", "null-encoding"),
         ("CmsEnvelopeRemedyTest.refusesPkcs1InFipsModeWithACheckedException", "fips-pkcs1-encryption"),
         ("TinkRemedyTest.refusesMoreThanTheHsmTakes", "too-much-data"),
     }
 
 
 def test_springs_remedies_work_under_the_oldest_boot(compiled, tmp_path):
-    """The RSA encryptors are in another jar and package there, so the imports change as the page says."""
+    """The RSA encryptors are in another jar and package there, so the imports change as the remedy's limits say."""
     remedies = [REMEDIES / "data" / name for name in ("DataKeys.java", "OaepEncryptors.java")]
     for file in (*remedies, FOLDER / "SpringRemedyTest.java", FOLDER / "WithKnownAes.java"):
         source = re.sub(r"crypto\.encrypt\.(?=Rsa|KeyStoreKeyFactory)", "rsa.crypto.", file.read_text())
@@ -219,5 +221,5 @@ def test_naming_the_provider_does_not_end_the_session_keys_of_a_recipient(outcom
     assert [each["row"] for each in failing] == ["session-keys-never-destroyed"]
 
 
-def test_the_page_quotes_real_messages(outcomes):
+def test_the_remedies_quote_real_messages(outcomes):
     check_messages(TRIALS, outcomes)

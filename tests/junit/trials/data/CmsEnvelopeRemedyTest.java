@@ -7,6 +7,7 @@ import static org.bouncycastle.cms.CMSAlgorithm.AES256_GCM;
 import static org.bouncycastle.cms.CMSAlgorithm.CAMELLIA256_CBC;
 import static org.bouncycastle.cms.CMSAlgorithm.DES_EDE3_CBC;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -35,6 +36,7 @@ import org.bouncycastle.cms.jcajce.JceKeyTransEnvelopedRecipient;
 import org.bouncycastle.cms.jcajce.JceKeyTransRecipient;
 import org.bouncycastle.cms.jcajce.JceKeyTransRecipientId;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares {@code DecryptingRecipient} with BouncyCastle's recipients and a key in software. */
@@ -187,6 +189,50 @@ class CmsEnvelopeRemedyTest {
     var key = Application.inSoftware("known-rsa").getKey("known-rsa", Application.PASSWORD);
     Files.write(folder.resolve("key"), key.getEncoded());
     assertArrayEquals(Envelopes.CONTENT, cms("-decrypt -inform DER -in message -inkey key"));
+  }
+
+  @Test
+  void aRecipientRefusesCloudHsmForTheContent() throws Exception {
+    String words = "CloudHSM must not get the content";
+    byte[] key = encrypted(32);
+    for (JceKeyTransRecipient remedy : remedies()) {
+      Executable open = () -> remedy.getRecipientOperator(oaep, gcm(16), key);
+      WithKnownAes.assertRefusesHsmFirst(words, open);
+
+      remedy.setProvider("CloudHSM");
+      WithKnownAes.assertRefuses(words, open);
+      remedy.setProvider(Envelopes.BC).setContentProvider(Application.HSM);
+      WithKnownAes.assertRefuses(words, open);
+
+      remedy.setProvider(Application.HSM).setContentProvider(Envelopes.BC);
+      assertDoesNotThrow(open);
+    }
+  }
+
+  @Test
+  void aRecipientRefusesAMappingThatItWouldIgnore() throws Exception {
+    byte[] key = encrypted(32);
+    for (JceKeyTransRecipient remedy : remedies()) {
+      remedy.setAlgorithmMapping(id_RSAES_OAEP, "RSA/ECB/OAEPPadding");
+
+      WithKnownAes.assertRefuses(
+          "Do not call setAlgorithmMapping", () -> remedy.getRecipientOperator(oaep, gcm(16), key));
+    }
+  }
+
+  @Test
+  void aSenderRefusesCloudHsm() throws Exception {
+    var sender = OaepRecipientInfo.of(certificate);
+    WithKnownAes.assertRefuses("A sender needs no HSM", () -> sender.setProvider("CloudHSM"));
+    WithKnownAes.assertRefuses("A sender needs no HSM", () -> sender.setProvider(Application.HSM));
+
+    var inHsm = new JceCMSContentEncryptorBuilder(AES256_CBC).setProvider("CloudHSM").build();
+    WithKnownAes.assertRefuses("key is in the HSM", () -> Envelopes.seal(sender, inHsm));
+  }
+
+  private static List<JceKeyTransRecipient> remedies() throws Exception {
+    PrivateKey key = Application.privateKey("known-rsa");
+    return List.of(new DecryptingRecipient(key), new DecryptingRecipient.AuthEnveloped(key));
   }
 
   private CMSEnvelopedData send() throws Exception {

@@ -8,6 +8,7 @@ import org.bouncycastle.cms.CMSEnvelopedData;
 import org.bouncycastle.cms.Recipient;
 import org.bouncycastle.cms.jcajce.JceCMSContentEncryptorBuilder;
 import org.bouncycastle.cms.jcajce.JceKeyTransEnvelopedRecipient;
+import org.bouncycastle.cms.jcajce.JceKeyTransRecipientInfoGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -60,7 +61,10 @@ class CmsEnvelopeTest {
 
   @Test
   void encryptsManyWithCloudHsm() throws Exception {
-    var recipientInfo = OaepRecipientInfo.of(certificate).setProvider("CloudHSM");
+    var message = Envelopes.withOaep(certificate, AES256_CBC);
+    var oaep = message.getRecipientInfos().iterator().next().getKeyEncryptionAlgorithm();
+    var recipientInfo =
+        new JceKeyTransRecipientInfoGenerator(certificate, oaep).setProvider("CloudHSM");
     var encryptor = new JceCMSContentEncryptorBuilder(AES256_CBC).setProvider("CloudHSM");
     for (int i = 0; i < MESSAGES; i++) {
       assertOpens(Envelopes.seal(recipientInfo, encryptor.build()), new DecryptingRecipient(key));

@@ -114,6 +114,18 @@ class EncryptionSdkRemedyTest extends WithKnownAes {
     assertEquals(first.getKey(), stock.decryptDataKey(UNSIGNED, List.of(first), CONTEXT).getKey());
   }
 
+  @Test
+  void refusesCloudHsmAsTheFirstProvider() {
+    assertRefusesHsmFirst("Register it last", () -> new HsmMasterKey(inHsm, "CloudHSM", "vault"));
+  }
+
+  @Test
+  void showsAnOutage() {
+    byte[] message = crypto.encryptData(remedy, CONTENT, CONTEXT).getResult();
+
+    assertShowsOutage("decrypt", () -> crypto.decryptData(remedy, message));
+  }
+
   private static void assertRefuses(
       JceMasterKey reader, List<DataKey<JceMasterKey>> keys, Map<String, String> context) {
     assertThrows(

@@ -1,6 +1,3 @@
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import com.amazonaws.encryptionsdk.AwsCrypto;
 import java.security.Provider;
 import java.util.Arrays;
@@ -43,12 +40,8 @@ class LongIvRemedyTest {
   }
 
   private static void assertRefuses(Callable<?> code) {
-    Throwable cause =
-        assertThrows(Exception.class, () -> WithKnownAes.withProvider(new LongIvs(), code));
-    while (cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    assertTrue(cause.toString().endsWith("IV has 16 bytes, not 12"), cause.toString());
+    WithKnownAes.assertRefuses(
+        "IV has 16 bytes, not 12", () -> WithKnownAes.withProvider(new LongIvs(), code));
   }
 
   private static final class LongIvs extends Provider {

@@ -204,6 +204,43 @@ class S3RemedyTest extends WithKnownAes {
     assertArrayEquals(first.plaintextDataKey(), decrypt(aes.stock(), stored));
   }
 
+  @Test
+  void refusesCloudHsmForTheContent() {
+    String words = "CloudHSM must not get the content";
+    for (Twins twins : List.of(aes, rsa)) {
+      Bucket.put(client(twins.stock()), "theirs", CONTENT);
+
+      S3Client named =
+          bucket.client().keyring(twins.remedy()).cryptoProvider(Application.HSM).build();
+      assertRefuses(words, () -> Bucket.put(named, "ours", CONTENT));
+      assertRefuses(words, () -> Bucket.get(named, "theirs"));
+
+      S3Client unnamed = client(twins.remedy());
+      assertRefusesHsmFirst(words, () -> Bucket.put(unnamed, "ours", CONTENT));
+      assertRefusesHsmFirst(words, () -> Bucket.get(unnamed, "theirs"));
+    }
+  }
+
+  @Test
+  void rsaDoesNotTellAWrongPaddingFromAWrongContent() {
+    EncryptedDataKey wrongContent = encrypt(rsa.stock(), OLDER).encryptedDataKeys().get(0);
+    byte[] bytes = wrongContent.encryptedDatakey();
+
+    for (byte[] bad : List.of(bytes, changed(bytes, 20), Arrays.copyOf(bytes, 11))) {
+      assertRefuses(
+          "The data key is damaged", () -> decrypt(rsa.remedy(), stored("RSA-OAEP-SHA1", bad)));
+    }
+  }
+
+  @Test
+  void showsAnOutage() {
+    for (Twins twins : List.of(aes, rsa)) {
+      Bucket.put(client(twins.stock()), "theirs", CONTENT);
+
+      assertShowsOutage("decrypt", () -> Bucket.get(client(twins.remedy()), "theirs"));
+    }
+  }
+
   private static void assertExchanges(Twins twins, Function<Keyring, S3Client> clientOf) {
     S3Client stock = clientOf.apply(twins.stock());
     S3Client remedy = clientOf.apply(twins.remedy());

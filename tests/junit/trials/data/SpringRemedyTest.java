@@ -103,6 +103,22 @@ class SpringRemedyTest extends WithKnownAes {
     assertThrows(IllegalStateException.class, () -> remedy.decrypt(old));
   }
 
+  @Test
+  void bothRefuseCloudHsmAsTheFirstProvider() throws Exception {
+    byte[] stored = DataKeys.seal(inHsm, "invoices", dataKey);
+    KeyPair pair = pairInHsm();
+
+    assertRefusesHsmFirst("Register it last", () -> DataKeys.open(inHsm, "invoices", stored));
+    assertRefusesHsmFirst("Register it last", () -> OaepEncryptors.of(pair, SALT));
+  }
+
+  @Test
+  void anOutageIsNoDamagedDataKey() throws Exception {
+    byte[] stored = DataKeys.seal(inHsm, "invoices", dataKey);
+
+    assertShowsOutage("decrypt", () -> DataKeys.open(inHsm, "invoices", stored));
+  }
+
   private static KeyPair pairInHsm() {
     var file = new FileSystemResource(System.getProperty("hsmbridge.keystore"));
     return new KeyStoreKeyFactory(file, Application.PASSWORD, "CloudHSM").getKeyPair("known-rsa");

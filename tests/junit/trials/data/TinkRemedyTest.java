@@ -114,6 +114,19 @@ class TinkRemedyTest extends WithKnownAes {
     assertArrayEquals(CONTENT, stock.decrypt(first, CONTEXT));
   }
 
+  @Test
+  void refusesCloudHsmAsTheFirstProvider() {
+    assertRefusesHsmFirst("Register it last", () -> new HsmAead(inHsm));
+  }
+
+  @Test
+  void showsAnOutage() throws Exception {
+    Aead aead = KmsEnvelopeAead.create(PredefinedAeadParameters.AES256_GCM, new HsmAead(inHsm));
+    byte[] ciphertext = aead.encrypt(CONTENT, CONTEXT);
+
+    assertShowsOutage("decrypt", () -> aead.decrypt(ciphertext, CONTEXT));
+  }
+
   static Aead aeadOf(SecretKey key) throws GeneralSecurityException {
     var parameters =
         AesGcmParameters.builder().setKeySizeBytes(32).setIvSizeBytes(12).setTagSizeBytes(16);

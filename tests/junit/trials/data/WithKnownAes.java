@@ -1,5 +1,11 @@
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import io.hsmbridge.testing.TestHsm;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.SecureRandom;
@@ -10,6 +16,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.function.Executable;
 
 /** Gives each test one AES key twice: in the HSM, as {@code known-aes}, and in software. */
 abstract class WithKnownAes {
@@ -57,6 +64,41 @@ abstract class WithKnownAes {
     } finally {
       Security.removeProvider("CloudHSM");
       Security.addProvider(Application.HSM);
+    }
+  }
+
+  /** Fails unless the code throws these words while CloudHSM is the first provider. */
+  static void assertRefusesHsmFirst(String words, Executable code) {
+    Security.removeProvider("CloudHSM");
+    Security.insertProviderAt(Application.HSM, 1);
+    try {
+      assertRefuses(words, code);
+    } finally {
+      Security.removeProvider("CloudHSM");
+      Security.addProvider(Application.HSM);
+    }
+  }
+
+  /** Fails unless the code throws, and the root cause has these words. */
+  static void assertRefuses(String words, Executable code) {
+    Throwable cause = assertThrows(Exception.class, code);
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    assertTrue(cause.toString().contains(words), cause.toString());
+  }
+
+  /** Fails unless the code throws while these operations fail, with the HSM's error as a cause. */
+  static void assertShowsOutage(String operation, Executable code) {
+    TestHsm.current().fault("--fail", operation);
+    try {
+      Throwable cause = assertThrows(Exception.class, code);
+      while (cause != null && !(cause instanceof ProviderException)) {
+        cause = cause.getCause();
+      }
+      assertNotNull(cause, "the HSM's exception");
+    } finally {
+      TestHsm.current().fault("--clear");
     }
   }
 
