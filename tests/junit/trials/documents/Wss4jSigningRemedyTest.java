@@ -2,6 +2,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,19 +21,26 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.security.auth.callback.CallbackHandler;
+import org.apache.wss4j.common.SignatureActionToken;
 import org.apache.wss4j.common.crypto.Crypto;
 import org.apache.wss4j.common.crypto.CryptoFactory;
 import org.apache.wss4j.common.crypto.CryptoType;
 import org.apache.wss4j.common.crypto.Merlin;
+import org.apache.wss4j.common.ext.WSPasswordCallback;
 import org.apache.wss4j.common.ext.WSSecurityException;
 import org.apache.wss4j.dom.WSConstants;
+import org.apache.wss4j.dom.action.SignatureAction;
 import org.apache.wss4j.dom.engine.WSSConfig;
 import org.apache.wss4j.dom.engine.WSSecurityEngine;
+import org.apache.wss4j.dom.handler.HandlerAction;
 import org.apache.wss4j.dom.handler.RequestData;
+import org.apache.wss4j.dom.handler.WSHandler;
 import org.apache.wss4j.dom.message.WSSecSignature;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
 
@@ -46,6 +55,8 @@ class Wss4jSigningRemedyTest {
           WSConstants.SKI_KEY_IDENTIFIER,
           WSConstants.THUMBPRINT_IDENTIFIER,
           WSConstants.KEY_VALUE);
+
+  private static final ClassLoader LOADER = Twin.class.getClassLoader();
 
   private static Partners partners;
 
@@ -118,7 +129,31 @@ class Wss4jSigningRemedyTest {
     Application.assertHsmDid("sign", "ec");
   }
 
-  /** So a team must not set that provider for incoming messages. */
+  @Test
+  void actionSignsInTheHsmAndLeavesVerifyingToTheJvm() throws Throwable {
+    var token = new SignatureActionToken();
+    token.setUser("known-ec");
+    token.setCrypto(new OneKeyMerlin(Application.keyStore(), "known-ec"));
+    token.setSignatureAlgorithm(WSConstants.ECDSA_SHA256);
+    token.setDigestAlgorithm(WSConstants.SHA256);
+    var request = new RequestData();
+    request.setWssConfig(WSSConfig.getNewInstance());
+    request.setMsgContext(Map.of());
+    request.setCallbackHandler(Wss4jTest::givePassword);
+    request.setSigVerCrypto(token.getCrypto());
+    var action = HsmWsSignature.signingWith(Application.HSM, new SignatureAction());
+    request.getWssConfig().setAction(WSConstants.SIGN, action);
+    Document message = Wss4jTest.message();
+
+    new Handler().send(message, request, new HandlerAction(WSConstants.SIGN, token));
+
+    Application.assertHsmDid("sign", "known-ec");
+    assertNull(request.getSignatureProvider());
+    var results = new WSSecurityEngine().processSecurityHeader(message, request);
+    assertEquals(Set.of(WSConstants.SIGN), results.getActionResults().keySet());
+  }
+
+  /** That is why the remedy has an action. */
   @Test
   void providerOfRequestDataAlsoVerifies() throws Exception {
     Merlin crypto = merlin(Application.inSoftware(RSA));
@@ -153,6 +188,110 @@ class Wss4jSigningRemedyTest {
         });
     assertThrows(WSSecurityException.class, () -> crypto.getPrivateKey("data", null));
     assertThrows(KeyStoreException.class, () -> new OneKeyMerlin(Application.keyStore(), "typo"));
+  }
+
+  @Test
+  void handsOutNoKeyThatIsNotNamed() throws Exception {
+    KeyStore inSoftware = Application.inSoftware(RSA);
+    KeyStore payroll = Application.inSoftware("known-ec");
+    char[] secret = "payroll's password".toCharArray();
+    inSoftware.setKeyEntry(
+        "known-ec",
+        payroll.getKey("known-ec", Application.PASSWORD),
+        secret,
+        payroll.getCertificateChain("known-ec"));
+
+    assertHasOnlyOurKey(merlin(inSoftware), false);
+    assertHasOnlyOurKey(new OneKeyMerlin(Application.keyStore(), RSA), true);
+    assertHasOnlyOurKey(new OneKeyMerlin(properties("keystore.alias", RSA), LOADER, null), true);
+  }
+
+  @Test
+  void handsOutNoOtherKeyAfterLaterCalls() throws Exception {
+    var crypto = new OneKeyMerlin(Application.keyStore(), RSA);
+
+    crypto.setDefaultX509Identifier("known-ec");
+    crypto.setKeyStore(Application.keyStore());
+    assertHasOnlyOurKey(crypto, true);
+
+    crypto.loadProperties(properties(), LOADER, null);
+    assertHasOnlyOurKey(crypto, true);
+
+    // Merlin has loaded the keystore when it misses the trust store.
+    assertThrows(
+        WSSecurityException.class,
+        () -> crypto.loadProperties(properties("truststore.file", "missing.p12"), LOADER, null));
+    assertHasOnlyOurKey(crypto, true);
+
+    assertRefuses(
+        "name other keys",
+        () -> crypto.loadProperties(properties("keystore.alias", "known-ec"), LOADER, null));
+    assertHasOnlyOurKey(crypto, true);
+
+    assertThrows(IllegalArgumentException.class, () -> crypto.setKeyStore(partners.trustStore()));
+    assertHasOnlyOurKey(crypto, true);
+  }
+
+  @Test
+  void handsOutEachNamedKey() throws Exception {
+    Properties current = properties("keystore.alias", RSA, "keystore.aliases", "known-ec , data");
+    var old = new Properties();
+    current.forEach(
+        (name, value) -> old.put(name.toString().replace(Merlin.PREFIX, Merlin.OLD_PREFIX), value));
+
+    for (Merlin crypto :
+        List.of(
+            new OneKeyMerlin(Application.keyStore(), RSA, "known-ec", "data"),
+            new OneKeyMerlin(current, LOADER, null),
+            new OneKeyMerlin(old, LOADER, null))) {
+      assertEquals(RSA, crypto.getDefaultX509Identifier());
+      assertEquals("EC", crypto.getPrivateKey("known-ec", null).getAlgorithm());
+      assertEquals("AES", crypto.getKeyStore().getKey("data", null).getAlgorithm());
+      assertRefuses("only the keys that you name", () -> crypto.getPrivateKey("rsa", null));
+    }
+  }
+
+  @Test
+  void handsOutNoKeyIfThePropertiesNameNone() throws Exception {
+    var crypto = new OneKeyMerlin(properties(), LOADER, null);
+
+    assertRefuses("keystore.aliases", () -> crypto.getPrivateKey(RSA, null));
+    assertTrue(trusts(crypto, Application.certificate(RSA), false));
+  }
+
+  @Test
+  void findsTheNamedKeyIfAnotherAliasHasItsCertificateToo() throws Exception {
+    KeyStore keyStore = KeyStore.getInstance("PKCS12");
+    keyStore.load(null, null);
+    Twin key = Twin.of(RSA);
+    keyStore.setCertificateEntry("first", key.certificate());
+    keyStore.setKeyEntry(
+        RSA, key.inSoftware(), Application.PASSWORD, new X509Certificate[] {key.certificate()});
+
+    Crypto crypto = new OneKeyMerlin(keyStore, RSA);
+
+    assertEquals(
+        key.inSoftware(), crypto.getPrivateKey(key.certificate(), Wss4jTest::givePassword));
+  }
+
+  @Test
+  void refusesPropertiesThatMerlinWouldMisread() throws Exception {
+    String hsm = Application.HSM.getName();
+
+    for (String file : List.of("truststore.file", "x509crl.file")) {
+      assertRefuses(
+          "Remove that property",
+          () ->
+              new OneKeyMerlin(properties("keystore.provider", hsm, file, "unread"), LOADER, null));
+    }
+    assertRefuses(
+        "type is CloudHSM",
+        () ->
+            new OneKeyMerlin(
+                properties("keystore.type", "PKCS12", "keystore.alias", RSA), LOADER, null));
+    assertHasOnlyOurKey(
+        new OneKeyMerlin(properties("keystore.provider", hsm, "keystore.alias", RSA), LOADER, null),
+        true);
   }
 
   @Test
@@ -213,6 +352,8 @@ class Wss4jSigningRemedyTest {
             "CloudHSM",
             "keystore.file",
             System.getProperty("hsmbridge.keystore"),
+            "keystore.alias",
+            RSA,
             "keystore.password",
             "changeit",
             "truststore.file",
@@ -231,6 +372,80 @@ class Wss4jSigningRemedyTest {
     assertEquals(ContentKeyProvider.NAME, crypto.getCryptoProvider());
     assertEquals(List.of("CN=Issued"), trustedBy(crypto, true));
     Load.assertLeavesNoKey(i -> crypto.getPrivateKey(RSA, null));
+  }
+
+  /** The callback knows only the password of our key, which keeps Merlin from the other one. */
+  private static void assertHasOnlyOurKey(Merlin crypto, boolean hidesOtherKeys) throws Exception {
+    CallbackHandler passwords =
+        callbacks -> {
+          var callback = (WSPasswordCallback) callbacks[0];
+          callback.setPassword(callback.getIdentifier().equals(RSA) ? "changeit" : null);
+        };
+    X509Certificate ours = certificatesOf(crypto, RSA)[0];
+    X509Certificate other = certificatesOf(crypto, "known-ec")[0];
+
+    assertNotNull(crypto.getPrivateKey(ours, passwords));
+    assertNotNull(crypto.getPrivateKey(ours.getPublicKey(), passwords));
+    assertThrows(WSSecurityException.class, () -> crypto.getPrivateKey("known-ec", null));
+    assertThrows(WSSecurityException.class, () -> crypto.getPrivateKey(other, passwords));
+    assertThrows(
+        WSSecurityException.class, () -> crypto.getPrivateKey(other.getPublicKey(), passwords));
+    assertTrue(trusts(crypto, other, false));
+
+    if (hidesOtherKeys) {
+      KeyStore shown = crypto.getKeyStore();
+      assertNull(shown.getKey("known-ec", null));
+      assertNull(shown.getKey("data", null));
+      assertInstanceOf(KeyStore.TrustedCertificateEntry.class, shown.getEntry("known-ec", null));
+      assertRefuses(
+          "only the keys that you name",
+          () -> Wss4jTest.sign(Wss4jTest.newSignature(), crypto, "rsa", WSConstants.RSA_SHA256));
+    }
+  }
+
+  private static void assertRefuses(String reason, Executable call) {
+    String refused = Failures.of(WSSecurityException.class, call).toString();
+    assertTrue(refused.contains(reason), refused);
+  }
+
+  /** Returns the properties for the HSM's keystore, and further names with their values. */
+  private static Properties properties(String... more) {
+    var properties = new Properties();
+    properties.put(Merlin.PREFIX + "keystore.type", "CloudHSM");
+    properties.put(Merlin.PREFIX + "keystore.file", System.getProperty("hsmbridge.keystore"));
+    properties.put(Merlin.PREFIX + "keystore.password", "changeit");
+    for (int i = 0; i < more.length; i += 2) {
+      properties.put(Merlin.PREFIX + more[i], more[i + 1]);
+    }
+    return properties;
+  }
+
+  /** A framework's handler without options. */
+  private static final class Handler extends WSHandler {
+    void send(Document message, RequestData request, HandlerAction action) throws Exception {
+      doSenderAction(message, request, List.of(action), true);
+    }
+
+    @Override
+    public Object getOption(String key) {
+      return null;
+    }
+
+    @Override
+    public Object getProperty(Object context, String key) {
+      return null;
+    }
+
+    @Override
+    public void setProperty(Object context, String key, Object value) {}
+
+    @Override
+    public String getPassword(Object context) {
+      return null;
+    }
+
+    @Override
+    public void setPassword(Object context, String password) {}
   }
 
   static Merlin merlin(KeyStore keyStore) {

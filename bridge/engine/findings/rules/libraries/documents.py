@@ -6,7 +6,7 @@ REMEDIES = (
     LibraryRemedy(
         ("org.apache.wss4j.common.crypto.Merlin",),
         SEARCHES,
-        "Use `OneKeyMerlin` in place of WSS4J's `Merlin`. It finds each key once",
+        "Use `OneKeyMerlin` in place of WSS4J's `Merlin`. It finds each key that you name once",
         "documents/OneKeyMerlin.java",
     ),
     LibraryRemedy(
