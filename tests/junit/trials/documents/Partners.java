@@ -42,6 +42,15 @@ final class Partners {
     return store;
   }
 
+  /** Returns a keystore whose key "signer" has that certificate. */
+  KeyStore keyStore(X509Certificate certificate) throws Exception {
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    store.setKeyEntry(
+        "signer", pair.getPrivate(), Application.PASSWORD, new X509Certificate[] {certificate});
+    return store;
+  }
+
   X509CRL crl() throws Exception {
     var list = new X509v2CRLBuilder(new X500Name("CN=CA"), YESTERDAY).setNextUpdate(TOMORROW);
     list.addCRLEntry(revoked.getSerialNumber(), YESTERDAY, CRLReason.keyCompromise);
