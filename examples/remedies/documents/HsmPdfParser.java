@@ -4,11 +4,17 @@ import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
+import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.spec.OAEPParameterSpec;
 import org.apache.pdfbox.cos.COSArray;
 import org.apache.pdfbox.cos.COSName;
@@ -23,6 +29,7 @@ import org.apache.pdfbox.pdmodel.encryption.PDEncryption;
 import org.apache.pdfbox.pdmodel.encryption.ProtectionPolicy;
 import org.apache.pdfbox.pdmodel.encryption.PublicKeySecurityHandler;
 import org.apache.pdfbox.pdmodel.encryption.SecurityHandler;
+import org.bouncycastle.asn1.nist.NISTObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
@@ -31,11 +38,14 @@ import org.bouncycastle.cms.CMSException;
 import org.bouncycastle.cms.KeyTransRecipientId;
 import org.bouncycastle.cms.RecipientInformation;
 import org.bouncycastle.cms.jcajce.JceKeyTransEnvelopedRecipient;
+import org.bouncycastle.operator.DefaultSecretKeySizeProvider;
 import org.bouncycastle.operator.GenericKey;
 
 /**
- * Replaces {@code Loader.loadPDF} with a keystore, which reads only PKCS12 files. The HSM decrypts
- * the key of the PDF's envelope, and the JVM does the rest, so that no key is left in the HSM.
+ * Replaces PDFBox's {@code Loader.loadPDF} with a keystore. The HSM decrypts the key of the PDF's
+ * envelope, and the JVM does the rest, so that no key is left in the HSM. It reads envelopes with
+ * AES-CBC, Triple DES and RC2, for one or several recipients, and gives the document your
+ * recipient's permissions.
  *
  * <pre>
  * try (var source = new RandomAccessReadBufferedFile(file);
@@ -44,9 +54,32 @@ import org.bouncycastle.operator.GenericKey;
  * }
  * </pre>
  *
- * <p>It takes only RSA keys. The document's key is in the JVM's memory.
+ * <p><b>Symptom:</b> {@code Loader.loadPDF} fails with {@code the keystore does not contain the
+ * given alias}.
+ *
+ * <p><b>Reason:</b> PDFBox always opens the keystore file as PKCS12, and so never reaches the HSM.
+ *
+ * <p><b>Limits:</b>
+ *
+ * <ul>
+ *   <li>It takes only RSA keys. The document's key is in the JVM's memory, as it is with a private
+ *       key in software.
+ *   <li>PDFBox encrypts with PKCS#1 v1.5, so a cluster in FIPS mode cannot open its PDFs. AWS may
+ *       refuse OAEP with a label or with two different hashes.
+ *   <li>Like PDFBox with a keystore, it refuses a PDF with a password, and cannot repair an
+ *       encrypted one that has lost its {@code startxref}.
+ *   <li>A wrong key, a wrong padding and a wrong length give one exception. But an envelope has no
+ *       tag, so a sender who changes it can still learn whether the parser got past it.
+ *   <li>A failure of the HSM gives that exception too, because AWS does not document what it throws
+ *       for a wrong padding. The cause is logged as a warning, with {@code System.Logger}.
+ * </ul>
  */
 public final class HsmPdfParser extends PDFParser {
+  private static final System.Logger LOG = System.getLogger(HsmPdfParser.class.getName());
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final int SEED_BYTES = 20;
+  private static final int PERMISSION_BYTES = 4;
+
   private final PrivateKey privateKey;
   private final X509Certificate certificate;
   private PDEncryption encryption;
@@ -95,9 +128,6 @@ public final class HsmPdfParser extends PDFParser {
    * own handler is final, and unwraps the envelope's key into the HSM.
    */
   private final class Handler extends SecurityHandler<ProtectionPolicy> {
-    private static final int SEED_BYTES = 20;
-    private static final int PERMISSION_BYTES = 4;
-
     @Override
     public void prepareForDecryption(PDEncryption settings, COSArray id, DecryptionMaterial unused)
         throws IOException {
@@ -112,10 +142,7 @@ public final class HsmPdfParser extends PDFParser {
 
       try {
         List<byte[]> envelopes = envelopesOf(settings, filter);
-        byte[] content = recipientIn(envelopes).getContent(new DecryptingRecipient(privateKey));
-        if (content.length != SEED_BYTES + PERMISSION_BYTES) {
-          throw new IOException("The PDF's envelope is damaged.");
-        }
+        byte[] content = open(recipientIn(envelopes));
 
         var allowed = new AccessPermission(Arrays.copyOfRange(content, SEED_BYTES, content.length));
         allowed.setReadOnly();
@@ -170,69 +197,137 @@ public final class HsmPdfParser extends PDFParser {
     return envelopes;
   }
 
-  /** Reads all envelopes, and returns the first entry that is for the certificate. */
+  /** Reads all envelopes, and returns the certificate's entry in the first one that has any. */
   private RecipientInformation recipientIn(List<byte[]> envelopes)
       throws CMSException, GeneralSecurityException, IOException {
-    List<RecipientInformation> all = new ArrayList<>();
+    var ours = new JcaX509CertificateHolder(certificate);
+    List<RecipientInformation> found = new ArrayList<>();
     for (byte[] envelope : envelopes) {
-      all.addAll(new CMSEnvelopedData(envelope).getRecipientInfos().getRecipients());
+      // If an envelope has the certificate twice, OAEP works in FIPS mode too.
+      new CMSEnvelopedData(envelope)
+          .getRecipientInfos().getRecipients().stream()
+              .filter(each -> each.getRID() instanceof KeyTransRecipientId id && id.match(ours))
+              .min(Comparator.comparing(each -> isPkcs1(each.getKeyEncryptionAlgorithm())))
+              .ifPresent(found::add);
     }
 
-    var ours = new JcaX509CertificateHolder(certificate);
-    return all.stream()
-        .filter(each -> each.getRID() instanceof KeyTransRecipientId id && id.match(ours))
-        .findFirst()
-        .orElseThrow(() -> new IOException("The PDF is not encrypted for this certificate."));
+    if (found.isEmpty()) {
+      throw new IOException("The PDF is not encrypted for this certificate.");
+    }
+    return found.get(0);
   }
 
-  private static final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
-    private final PrivateKey privateKey;
+  /** Returns the seed and the permissions. No exception tells a wrong padding from other damage. */
+  private byte[] open(RecipientInformation recipient) throws GeneralSecurityException, IOException {
+    OAEPParameterSpec oaep = oaepOf(recipient.getKeyEncryptionAlgorithm());
 
-    DecryptingRecipient(PrivateKey privateKey) {
+    byte[] content;
+    try {
+      content = recipient.getContent(new DecryptingRecipient(oaep));
+    } catch (CMSException | RuntimeException hidden) {
+      content = new byte[0];
+    }
+
+    if (content.length != SEED_BYTES + PERMISSION_BYTES) {
+      throw new IOException(
+          "The PDF's envelope is damaged or for another key, or the HSM has failed: see the log.");
+    }
+    return content;
+  }
+
+  private static boolean isPkcs1(AlgorithmIdentifier transport) {
+    return transport.getAlgorithm().equals(PKCSObjectIdentifiers.rsaEncryption);
+  }
+
+  /** Returns null for PKCS#1 v1.5. */
+  private static OAEPParameterSpec oaepOf(AlgorithmIdentifier transport)
+      throws GeneralSecurityException, IOException {
+    if (isPkcs1(transport)) {
+      return null;
+    }
+    if (!transport.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSAES_OAEP)) {
+      throw new GeneralSecurityException("The key was not encrypted with RSA.");
+    }
+    if (transport.getParameters() == null) {
+      throw new GeneralSecurityException("The parameters of OAEP are missing.");
+    }
+
+    AlgorithmParameters parameters = AlgorithmParameters.getInstance("OAEP");
+    parameters.init(transport.getParameters().toASN1Primitive().getEncoded());
+    return parameters.getParameterSpec(OAEPParameterSpec.class);
+  }
+
+  private final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
+    private final OAEPParameterSpec oaep;
+
+    DecryptingRecipient(OAEPParameterSpec oaep) {
       super(privateKey);
-      this.privateKey = privateKey;
+      this.oaep = oaep;
     }
 
     @Override
     protected Key extractSecretKey(
         AlgorithmIdentifier transport, AlgorithmIdentifier content, byte[] encryptedKey)
         throws CMSException {
+      // A random key stands in, so that a wrong padding takes about as long as damaged content.
+      int bits = DefaultSecretKeySizeProvider.INSTANCE.getKeySize(content);
+      byte[] random = new byte[bits > 0 ? bits / Byte.SIZE : 16];
+      RANDOM.nextBytes(random);
+
+      byte[] key = decryptInHsm(encryptedKey);
+      return helper.getJceKey(
+          content, new GenericKey(content, fits(key.length, content, bits) ? key : random));
+    }
+
+    /**
+     * An HSM may answer a wrong padding with random bytes of any length, and the JDK would pass a
+     * key that its own cipher refuses on to the HSM.
+     */
+    private static boolean fits(int length, AlgorithmIdentifier content, int bits) {
+      if (content.getAlgorithm().on(NISTObjectIdentifiers.aes)) {
+        return Set.of(16, 24, 32).contains(length);
+      }
+
+      // RC2 has no fixed size.
+      return bits > 0 ? length * Byte.SIZE == bits : length >= 5 && length <= 128;
+    }
+
+    /** Returns no bytes after a failure. */
+    private byte[] decryptInHsm(byte[] encryptedKey) {
+      // AWS's OAEPPadding stands for SHA-1, and each hash has a name of its own.
+      String padding =
+          oaep == null ? "PKCS1Padding" : "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
+
       try {
-        byte[] key = rsaCipher(transport).doFinal(encryptedKey);
-        return helper.getJceKey(content, new GenericKey(content, key));
-      } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
-        throw new CMSException("Cannot decrypt the key of the PDF's envelope.", e);
+        // This names no provider, so the JDK takes the one that has the key.
+        Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding);
+        if (oaep == null) {
+          rsa.init(Cipher.DECRYPT_MODE, privateKey);
+        } else {
+          rsa.init(Cipher.DECRYPT_MODE, privateKey, oaep);
+        }
+        return rsa.doFinal(withLeadingZeros(encryptedKey));
+      } catch (BadPaddingException | IllegalBlockSizeException hidden) {
+        return new byte[0];
+      } catch (GeneralSecurityException | RuntimeException e) {
+        LOG.log(System.Logger.Level.WARNING, "The HSM failed to decrypt a PDF's key", e);
+        return new byte[0];
       }
     }
 
-    /** Names no provider, so the JDK takes the one that has the key. */
-    private Cipher rsaCipher(AlgorithmIdentifier transport)
-        throws GeneralSecurityException, IOException {
-      if (transport.getAlgorithm().equals(PKCSObjectIdentifiers.rsaEncryption)) {
-        Cipher rsa = Cipher.getInstance("RSA/ECB/PKCS1Padding");
-        rsa.init(Cipher.DECRYPT_MODE, privateKey);
-        return rsa;
-      }
-      if (!transport.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSAES_OAEP)) {
-        throw new GeneralSecurityException("The key was not encrypted with RSA.");
+    /**
+     * Some senders drop a ciphertext's leading zeros, which the JDK allows and the HSM does not.
+     */
+    private byte[] withLeadingZeros(byte[] value) {
+      // Reading the modulus is a request to the cluster, and its keys have multiples of 32 bytes.
+      if (value.length % 32 == 0 || !(privateKey instanceof RSAKey known)) {
+        return value;
       }
 
-      OAEPParameterSpec oaep = oaepOf(transport);
-      String padding = "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
-      Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding);
-      rsa.init(Cipher.DECRYPT_MODE, privateKey, oaep);
-      return rsa;
-    }
-
-    private static OAEPParameterSpec oaepOf(AlgorithmIdentifier transport)
-        throws GeneralSecurityException, IOException {
-      if (transport.getParameters() == null) {
-        throw new GeneralSecurityException("The parameters of OAEP are missing.");
-      }
-
-      AlgorithmParameters parameters = AlgorithmParameters.getInstance("OAEP");
-      parameters.init(transport.getParameters().toASN1Primitive().getEncoded());
-      return parameters.getParameterSpec(OAEPParameterSpec.class);
+      byte[] ciphertext =
+          new byte[Math.max((known.getModulus().bitLength() + 7) / 8, value.length)];
+      System.arraycopy(value, 0, ciphertext, ciphertext.length - value.length, value.length);
+      return ciphertext;
     }
   }
 }

@@ -78,8 +78,9 @@ TRIALS = (
         "SantuarioTest.decryptsLargeDocument",
         Result.FAILS,
         finding="too-much-data",
-        remedied="KeyResolverRemedyTest.decryptsLargeDocumentsAndLeavesNoKey",
+        remedied="FipsRemedyTest.decryptsLargeXmlAfterAnotherRecipientsRsa15",
         see="documents/HsmKeyResolver.java",
+        is_alone=True,
     ),
     Trial("WSS4J", "wss4j-ws-security-dom", "sign one message with RSA", "Wss4jTest.signsWithRsa"),
     Trial(

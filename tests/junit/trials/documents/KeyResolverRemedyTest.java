@@ -1,14 +1,25 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.hsmbridge.junit.AcceptFinding;
+import io.hsmbridge.testing.TestHsm;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.PublicKey;
 import java.security.Security;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.apache.xml.security.Init;
 import org.apache.xml.security.encryption.XMLCipher;
 import org.apache.xml.security.encryption.XMLEncryptionException;
@@ -21,6 +32,9 @@ import org.w3c.dom.Element;
 /** {@link HsmKeyResolver}, compared with {@code setKEK} and a key in software. */
 class KeyResolverRemedyTest {
   private static final String LARGE = "x".repeat(20_000);
+  private static final byte[] NO_XML = "\0 These bytes are no XML: <".getBytes(UTF_8);
+  private static final List<String> ONE_OF_EACH_MODE =
+      List.of(XMLCipher.AES_256_GCM, XMLCipher.AES_128, XMLCipher.TRIPLEDES);
 
   private final XmlSender sender = new XmlSender(XMLCipher.AES_256_GCM);
   private final Twin key = Twin.of("known-rsa");
@@ -93,6 +107,165 @@ class KeyResolverRemedyTest {
   }
 
   @Test
+  void skipsAnotherRecipientsRsa15ThatFitsByChance() throws Exception {
+    // The wrong key makes an empty plaintext of the short one, which is XML too.
+    for (String xml : List.of("<item>" + "book".repeat(20) + "</item>", "<a/>")) {
+      for (String method : ONE_OF_EACH_MODE) {
+        var writer = new XmlSender(method);
+        for (String keys : rsa15InBothOrders(writer)) {
+          Document order = writer.order(xml.getBytes(UTF_8), keys);
+          Document usual = (Document) order.cloneNode(true);
+          var hsm = new ChanceFit(writer.wrongKeyThatFits(order));
+
+          SantuarioTest.decrypt(usual, key.inSoftware());
+          decrypt(XMLCipher.getInstance(), order, key.inHsm(), hsm);
+
+          assertTrue(usual.isEqualNode(order), method);
+        }
+      }
+    }
+  }
+
+  @Test
+  void decryptsBytesDespiteAKeyThatFitsByChance() throws Exception {
+    for (String method : ONE_OF_EACH_MODE) {
+      var writer = new XmlSender(method);
+      for (String keys : rsa15InBothOrders(writer)) {
+        Document order = writer.order(NO_XML, keys);
+        Element data = XmlSender.encryptedDataOf(order);
+        var hsm = new ChanceFit(writer.wrongKeyThatFits(order));
+        XMLCipher usual = XMLCipher.getInstance();
+        usual.init(XMLCipher.DECRYPT_MODE, null);
+        usual.setKEK(key.inSoftware());
+        usual.loadEncryptedData(order, data);
+
+        assertArrayEquals(NO_XML, usual.decryptToByteArray(data));
+        assertArrayEquals(
+            NO_XML,
+            HsmKeyResolver.decryptToByteArray(XMLCipher.getInstance(), data, key.inHsm(), hsm));
+      }
+    }
+  }
+
+  @Test
+  void initStillServesBytesThatHaveATag() throws Exception {
+    Document order = sender.order(NO_XML, sender.encryptedKey(XmlSender.OAEP_SHA1, ours, ""));
+    Element data = XmlSender.encryptedDataOf(withoutType(order));
+    XMLCipher cipher = XMLCipher.getInstance();
+
+    HsmKeyResolver.init(cipher, data, key.inHsm(), Application.HSM);
+
+    assertArrayEquals(NO_XML, cipher.decryptToByteArray(data));
+  }
+
+  @Test
+  void takesWhatSloppySendersWrite() throws Exception {
+    var writer = new XmlSender(XMLCipher.AES_128_GCM);
+    Document mislabelled = writer.order("book", writer.encryptedKey(XmlSender.RSA_15, ours, ""));
+    var method =
+        XmlSender.encryptedDataOf(mislabelled).getElementsByTagNameNS("*", "EncryptionMethod");
+    ((Element) method.item(0)).setAttribute("Algorithm", XMLCipher.AES_256_GCM);
+
+    assertBothDecrypt(mislabelled);
+    assertBothDecrypt(sender.order("book", sender.shortEncryptedKey(ours, "")));
+  }
+
+  @Test
+  void readsThePlaintextWithTheNamespacesAroundIt() throws Exception {
+    String forUs = sender.encryptedKey(XmlSender.OAEP_SHA1, ours, "");
+    Document order = sender.order("<s:item>book</s:item>".getBytes(UTF_8), forUs);
+    order.getDocumentElement().setAttributeNS("http://www.w3.org/2000/xmlns/", "xmlns:s", "urn:s");
+
+    assertBothDecrypt(order);
+  }
+
+  @Test
+  void skipsRecipientsWithOtherKeySizes() throws Exception {
+    for (XmlSender.Transport transport : List.of(XmlSender.OAEP_SHA1, XmlSender.RSA_15)) {
+      String keys = "";
+      for (int bytes : List.of(128, 250, 384, 512)) {
+        keys += XmlSender.encryptedKey(transport, Arrays.copyOf(ChanceFit.CIPHERTEXT, bytes), "");
+      }
+
+      assertBothDecrypt(sender.order("book", keys + sender.encryptedKey(transport, ours, "")));
+    }
+  }
+
+  /** It has no finding, because the HSM never sees the two hashes. */
+  @Test
+  void asksTheHsmOnlyUntilAKeyWorks() throws Exception {
+    String unusual = sender.encryptedKey(XmlSender.TWO_HASHES, stranger, "");
+    String forUs = sender.encryptedKey(XmlSender.OAEP_SHA1, ours, "");
+
+    assertBothDecrypt(sender.order("book", unusual + forUs + forUs));
+    assertEquals(Map.of("decrypt", 1L), TestHsm.current().operations("known-rsa"));
+  }
+
+  @Test
+  void refusesTooManyRecipientsBeforeItAsksTheHsm() throws Exception {
+    String forUs = sender.encryptedKey(XmlSender.OAEP_SHA1, ours, "");
+    Document tooMany = sender.order("book", forUs.repeat(65));
+
+    var refused = assertThrows(XMLEncryptionException.class, () -> decrypt(tooMany));
+
+    assertTrue(refused.getMessage().contains("more than 64 recipients"), refused.getMessage());
+    assertEquals(Map.of(), TestHsm.current().operations("known-rsa"));
+    assertBothDecrypt(sender.order("book", forUs.repeat(64)));
+  }
+
+  @Test
+  void refusesContentWithACipherForKeys() throws Exception {
+    Document order = orderWith(XmlSender.OAEP_SHA1);
+    var method = (Element) order.getElementsByTagNameNS("*", "EncryptionMethod").item(0);
+    method.setAttribute("Algorithm", XMLCipher.AES_256_KeyWrap);
+
+    var refused = assertThrows(XMLEncryptionException.class, () -> decrypt(order));
+
+    assertTrue(refused.getMessage().contains("names no cipher for content"), refused.getMessage());
+  }
+
+  @Test
+  void nothingTellsAWrongPaddingFromOtherDamage() throws Exception {
+    Set<List<String>> failures = new HashSet<>();
+    var printed = new ByteArrayOutputStream();
+    PrintStream before = System.err;
+    System.setErr(new PrintStream(printed, true, UTF_8));
+    try (var log = new Log(HsmKeyResolver.class)) {
+      for (String method : ONE_OF_EACH_MODE) {
+        for (XmlSender.Transport transport : List.of(XmlSender.OAEP_SHA1, XmlSender.RSA_15)) {
+          for (Document order : damagedOrders(method, transport)) {
+            failures.add(Failures.of(XMLEncryptionException.class, () -> decrypt(order)));
+          }
+        }
+      }
+      assertEquals(List.of(), log.lines());
+    } finally {
+      System.setErr(before);
+    }
+
+    assertEquals(1, failures.size(), failures::toString);
+    assertEquals("", printed.toString(UTF_8));
+  }
+
+  @Test
+  void logsAnOutageOnceForADocument() throws Throwable {
+    String forUs = sender.encryptedKey(XmlSender.OAEP_SHA1, ours, "");
+    Document order = sender.order("book", forUs + forUs);
+    Document damaged = XmlSender.damaged(orderWith(XmlSender.OAEP_SHA1), 1);
+    var expected = Failures.of(XMLEncryptionException.class, () -> decrypt(damaged));
+
+    try (var log = new Log(HsmKeyResolver.class)) {
+      Failures.during(
+          List.of("--fail", "decrypt"),
+          () ->
+              assertEquals(
+                  expected, Failures.of(XMLEncryptionException.class, () -> decrypt(order))));
+
+      assertEquals(List.of("WARNING ProviderException"), log.lines());
+    }
+  }
+
+  @Test
   void refusesTheSameDocuments() throws Exception {
     String forUs = sender.encryptedKey(XmlSender.OAEP_SHA1, ours, "");
 
@@ -144,20 +317,48 @@ class KeyResolverRemedyTest {
   }
 
   private void assertBothRefuse(Document order) {
-    var usual =
-        assertThrows(
-            XMLEncryptionException.class, () -> SantuarioTest.decrypt(order, key.inSoftware()));
-    var remedied = assertThrows(XMLEncryptionException.class, () -> decrypt(order));
+    assertThrows(
+        XMLEncryptionException.class, () -> SantuarioTest.decrypt(order, key.inSoftware()));
+    assertThrows(XMLEncryptionException.class, () -> decrypt(order));
+  }
 
-    assertEquals(usual.getMessage(), remedied.getMessage());
+  private List<String> rsa15InBothOrders(XmlSender writer) throws Exception {
+    String forUs = writer.encryptedKey(XmlSender.RSA_15, ours, "");
+    String forOther = XmlSender.encryptedKey(XmlSender.RSA_15, ChanceFit.CIPHERTEXT, "");
+    return List.of(forOther + forUs, forUs + forOther);
+  }
+
+  private List<Document> damagedOrders(String method, XmlSender.Transport transport)
+      throws Exception {
+    var writer = new XmlSender(method);
+    String item = "book".repeat(20); // too long to be XML by chance
+    String forUs = writer.encryptedKey(transport, ours, "");
+    byte[] tooShort = XmlSender.wrap(transport, ours, new byte[5]);
+    Document textAsRoot = writer.order("text".getBytes(UTF_8), forUs);
+    textAsRoot.replaceChild(XmlSender.encryptedDataOf(textAsRoot), textAsRoot.getDocumentElement());
+    Document noXml = writer.order(NO_XML, forUs);
+
+    return List.of(
+        XmlSender.damaged(writer.order(item, forUs), 0),
+        writer.order(item, new XmlSender(method).encryptedKey(transport, ours, "")),
+        writer.order(item, XmlSender.encryptedKey(transport, tooShort, "")),
+        writer.withWrongPadding(writer.order(item, forUs)),
+        writer.order(NO_XML, forUs),
+        method.endsWith("gcm") ? noXml : withoutType(noXml),
+        textAsRoot);
+  }
+
+  private static Document withoutType(Document order) {
+    XmlSender.encryptedDataOf(order).removeAttribute("Type");
+    return order;
   }
 
   private String decrypt(Document order) throws Exception {
     return decrypt(XMLCipher.getInstance(), order, key.inHsm(), Application.HSM);
   }
 
-  private static String decrypt(
-      XMLCipher cipher, Document order, PrivateKey privateKey, Provider provider) throws Exception {
+  static String decrypt(XMLCipher cipher, Document order, PrivateKey privateKey, Provider provider)
+      throws Exception {
     Element encryptedData = XmlSender.encryptedDataOf(order);
     HsmKeyResolver.init(cipher, encryptedData, privateKey, provider);
     cipher.doFinal(order, encryptedData);

@@ -1,6 +1,7 @@
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,9 +10,12 @@ import java.io.IOException;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.PrivateKey;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.pdfbox.Loader;
 import org.apache.pdfbox.io.RandomAccessReadBuffer;
 import org.apache.pdfbox.pdfwriter.compress.CompressParameters;
@@ -71,6 +75,18 @@ class PdfBoxRemedyTest {
 
     assertThrows(KeyStoreException.class, () -> SigningAlias.only(keyStore, "data"));
     assertThrows(KeyStoreException.class, () -> SigningAlias.only(keyStore, "typo"));
+  }
+
+  @Test
+  void signsWithNoExpiredCertificate() throws Exception {
+    var partners = new Partners();
+    KeyStore expired = partners.keyStore(partners.expired);
+
+    var refused = assertThrows(KeyStoreException.class, () -> SigningAlias.only(expired, "signer"));
+
+    assertInstanceOf(CertificateExpiredException.class, refused.getCause());
+    assertEquals(
+        "signer", SigningAlias.only(partners.keyStore(partners.issued), "signer").nextElement());
   }
 
   @Test
@@ -138,6 +154,63 @@ class PdfBoxRemedyTest {
     byte[] forBoth = sender.envelope(CMSAlgorithm.AES256_CBC, "SHA-256", other, ours);
 
     openBoth(sender.pdf(false, forOther, forBoth, forOther));
+  }
+
+  @Test
+  void opensAFileForSeveralRecipientsWithRsa15() throws Exception {
+    openBoth(sender.pdf(true, sender.envelope(CMSAlgorithm.AES128_CBC, null, other, ours)));
+    openBoth(sender.pdf(true, sender.envelope(CMSAlgorithm.DES_EDE3_CBC, null, ours, other)));
+  }
+
+  @Test
+  void opensAFileWhoseKeyHasLostALeadingZero() throws Exception {
+    byte[] envelope;
+    do {
+      envelope = sender.envelope(CMSAlgorithm.AES256_CBC, null, ours);
+    } while (PdfSender.keyOf(envelope)[0] != 0);
+    byte[] shorter = Arrays.copyOfRange(PdfSender.keyOf(envelope), 1, 256);
+
+    openBoth(sender.pdf(true, PdfSender.withKey(envelope, shorter)));
+  }
+
+  @Test
+  void nothingTellsAWrongPaddingFromOtherDamage() throws Exception {
+    Set<List<String>> failures = new HashSet<>();
+    try (var log = new Log(HsmPdfParser.class)) {
+      for (String hash : Arrays.asList(null, "SHA-1")) {
+        var transport = hash == null ? XmlSender.RSA_15 : XmlSender.OAEP_SHA1;
+        byte[] good = sender.envelope(CMSAlgorithm.AES256_CBC, hash, ours);
+        for (byte[] envelope :
+            List.of(
+                PdfSender.withKey(good, ChanceFit.CIPHERTEXT),
+                PdfSender.withKey(
+                    good, XmlSender.wrap(transport, ours.getPublicKey(), new byte[32])),
+                PdfSender.withKey(
+                    good, XmlSender.wrap(transport, ours.getPublicKey(), new byte[5])),
+                sender.withTooLongContent(hash, ours),
+                envelopeWithWrongPadding())) {
+          failures.add(Failures.of(IOException.class, () -> parse(sender.pdf(true, envelope))));
+        }
+      }
+      assertEquals(List.of(), log.lines());
+    }
+
+    assertEquals(1, failures.size(), failures::toString);
+  }
+
+  @Test
+  void logsAnOutage() throws Throwable {
+    byte[] pdf = PdfBoxTest.encrypted(256, ours);
+    byte[] damaged = sender.pdf(true, envelopeWithWrongPadding());
+    var expected = Failures.of(IOException.class, () -> parse(damaged));
+
+    try (var log = new Log(HsmPdfParser.class)) {
+      Failures.during(
+          List.of("--fail", "decrypt"),
+          () -> assertEquals(expected, Failures.of(IOException.class, () -> parse(pdf))));
+
+      assertEquals(List.of("WARNING ProviderException"), log.lines());
+    }
   }
 
   @Test

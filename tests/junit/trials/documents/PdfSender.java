@@ -11,7 +11,15 @@ import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1Set;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.DERSet;
+import org.bouncycastle.asn1.cms.ContentInfo;
+import org.bouncycastle.asn1.cms.EnvelopedData;
+import org.bouncycastle.asn1.cms.KeyTransRecipientInfo;
+import org.bouncycastle.asn1.cms.RecipientInfo;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.cms.CMSAlgorithm;
 import org.bouncycastle.cms.CMSEnvelopedDataGenerator;
 import org.bouncycastle.cms.CMSProcessableByteArray;
 import org.bouncycastle.cms.jcajce.JceCMSContentEncryptorBuilder;
@@ -39,9 +47,53 @@ final class PdfSender {
       generator.addRecipientInfoGenerator(entryFor(recipient, hash).setProvider(SOFTWARE));
     }
 
-    byte[] content = ByteBuffer.allocate(24).put(seed).putInt(MAY_PRINT).array();
+    return seal(generator, cipher, 24);
+  }
+
+  /** Returns an envelope that has one recipient twice: with PKCS#1 v1.5, and then with OAEP. */
+  byte[] withBothPaddings(X509Certificate recipient) throws Exception {
+    var generator = new CMSEnvelopedDataGenerator();
+    generator.addRecipientInfoGenerator(entryFor(recipient, null).setProvider(SOFTWARE));
+    generator.addRecipientInfoGenerator(entryFor(recipient, "SHA-256").setProvider(SOFTWARE));
+    return seal(generator, CMSAlgorithm.AES256_CBC, 24);
+  }
+
+  byte[] withTooLongContent(String hash, X509Certificate recipient) throws Exception {
+    var generator = new CMSEnvelopedDataGenerator();
+    generator.addRecipientInfoGenerator(entryFor(recipient, hash).setProvider(SOFTWARE));
+    return seal(generator, CMSAlgorithm.AES256_CBC, 25);
+  }
+
+  private byte[] seal(CMSEnvelopedDataGenerator generator, ASN1ObjectIdentifier cipher, int length)
+      throws Exception {
+    byte[] content = ByteBuffer.allocate(length).put(seed).putInt(MAY_PRINT).array();
     var encryptor = new JceCMSContentEncryptorBuilder(cipher).setProvider(SOFTWARE).build();
     return generator.generate(new CMSProcessableByteArray(content), encryptor).getEncoded();
+  }
+
+  /** Returns the encrypted key of an envelope's only recipient. */
+  static byte[] keyOf(byte[] envelope) {
+    return entryOf(envelope).getEncryptedKey().getOctets();
+  }
+
+  /** Replaces the encrypted key of an envelope's only recipient. */
+  static byte[] withKey(byte[] envelope, byte[] encryptedKey) throws Exception {
+    ContentInfo info = ContentInfo.getInstance(envelope);
+    KeyTransRecipientInfo old = entryOf(envelope);
+    var entry =
+        new KeyTransRecipientInfo(
+            old.getRecipientIdentifier(),
+            old.getKeyEncryptionAlgorithm(),
+            new DEROctetString(encryptedKey));
+    var content = EnvelopedData.getInstance(info.getContent()).getEncryptedContentInfo();
+    var data =
+        new EnvelopedData(null, new DERSet(new RecipientInfo(entry)), content, (ASN1Set) null);
+    return new ContentInfo(info.getContentType(), data).getEncoded();
+  }
+
+  private static KeyTransRecipientInfo entryOf(byte[] envelope) {
+    var data = EnvelopedData.getInstance(ContentInfo.getInstance(envelope).getContent());
+    return KeyTransRecipientInfo.getInstance(data.getRecipientInfos().getObjectAt(0));
   }
 
   /** Returns a PDF whose title is encrypted with AES-256. */

@@ -1,19 +1,25 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.hsmbridge.junit.AcceptFinding;
 import io.hsmbridge.testing.TestHsm;
+import java.security.PrivateKey;
 import java.security.Security;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import javax.crypto.Cipher;
 import org.apache.wss4j.common.crypto.Crypto;
 import org.apache.wss4j.common.ext.WSSecurityException;
 import org.apache.wss4j.common.ext.WSSecurityException.ErrorCode;
 import org.apache.wss4j.dom.WSConstants;
+import org.apache.wss4j.dom.WSDocInfo;
 import org.apache.wss4j.dom.engine.WSSConfig;
 import org.apache.wss4j.dom.engine.WSSecurityEngine;
 import org.apache.wss4j.dom.handler.RequestData;
+import org.apache.wss4j.dom.processor.EncryptedKeyProcessor;
 import org.apache.wss4j.dom.util.WSSecurityUtil;
 import org.apache.xml.security.algorithms.JCEMapper;
 import org.junit.jupiter.api.AfterAll;
@@ -22,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
+import org.w3c.dom.Element;
 
 /** {@link ContentKeyProvider}, compared with Merlin and a key in software. */
 class Wss4jDecryptionRemedyTest {
@@ -31,6 +38,7 @@ class Wss4jDecryptionRemedyTest {
   private final X509Certificate certificate = Application.certificate(RSA);
   private final Crypto usual = Wss4jSigningRemedyTest.merlin(Application.inSoftware(RSA));
   private final Crypto remedy = new OneKeyMerlin(Application.keyStore(), RSA);
+  private final WSSConfig config = WSSConfig.getNewInstance();
   private boolean allowsRsa15;
 
   Wss4jDecryptionRemedyTest() throws Exception {}
@@ -69,7 +77,7 @@ class Wss4jDecryptionRemedyTest {
     Load.assertLeavesNoKey(i -> refusal(damaged(XmlSender.OAEP_SHA1, i % 2), remedy));
   }
 
-  /** WSS4J's own random key for Triple DES would come from the HSM, and have no bytes. */
+  /** Before 4.0.2, WSS4J's own random key for Triple DES came from the HSM, and had no bytes. */
   @Test
   void hidesAWrongPaddingAlsoIfTheSenderNamesTripleDes() throws Exception {
     Load.assertLeavesNoKey(
@@ -137,34 +145,111 @@ class Wss4jDecryptionRemedyTest {
   @Test
   void wrongPaddingLooksLikeDamagedContent() throws Exception {
     allowsRsa15 = true;
-    String expected = refusal(damaged(XmlSender.OAEP_SHA1, 1), usual).toString();
+    List<String> expected = failure(damaged(XmlSender.OAEP_SHA1, 1), usual);
 
-    for (XmlSender.Transport transport : List.of(XmlSender.OAEP_SHA1, XmlSender.RSA_15)) {
-      assertEquals(expected, refusal(damaged(transport, 0), remedy).toString());
-      assertEquals(expected, refusal(damaged(transport, 1), remedy).toString());
+    try (var log = new Log(ContentKeyProvider.class)) {
+      for (XmlSender.Transport transport : List.of(XmlSender.OAEP_SHA1, XmlSender.RSA_15)) {
+        assertEquals(expected, failure(damaged(transport, 0), remedy));
+        assertEquals(expected, failure(damaged(transport, 1), remedy));
+
+        byte[] empty = XmlSender.wrap(transport, certificate.getPublicKey(), new byte[0]);
+        for (byte[] value : List.of(empty, new byte[1], new byte[512])) {
+          String key = XmlSender.encryptedKey(transport, value, keyInfo());
+          assertEquals(expected, failure(message(key, new XmlSender(GCM), "book"), remedy));
+        }
+      }
+      assertEquals(List.of(), log.lines());
     }
   }
 
+  /** WSS4J logs a warning about a key of another length. */
   @Test
-  void failureOfTheHsmLooksLikeDamagedContent() throws Exception {
-    String expected = refusal(damaged(XmlSender.OAEP_SHA1, 1), usual).toString();
-    Document message = message("book", XmlSender.OAEP_SHA1, GCM);
+  void keyAfterAWrongPaddingHasTheLengthThatTheContentNeeds() throws Exception {
+    List<Integer> lengths = new ArrayList<>();
+    config.setProcessor(
+        WSConstants.ENCRYPTED_KEY,
+        new EncryptedKeyProcessor() {
+          @Override
+          protected byte[] getAsymmetricDecryptedBytes(
+              RequestData data,
+              WSDocInfo info,
+              String transport,
+              byte[] wrapped,
+              Element references,
+              Element element,
+              PrivateKey key)
+              throws WSSecurityException {
+            byte[] bytes =
+                super.getAsymmetricDecryptedBytes(
+                    data, info, transport, wrapped, references, element, key);
+            lengths.add(bytes.length);
+            return bytes;
+          }
+        });
 
-    TestHsm.current().fault("--fail", "decrypt");
-    try {
-      assertEquals(expected, refusal(message, remedy).toString());
-    } finally {
-      TestHsm.current().fault("--clear");
+    for (String method : List.of(WSConstants.AES_128_GCM, WSConstants.TRIPLE_DES, GCM)) {
+      refusal(XmlSender.damaged(message("x".repeat(200), XmlSender.OAEP_SHA1, method), 0), remedy);
     }
+
+    assertEquals(List.of(16, 24, 32), lengths);
+  }
+
+  @Test
+  void failureOfTheHsmIsLoggedAndLooksLikeDamagedContent() throws Throwable {
+    List<String> expected = failure(damaged(XmlSender.OAEP_SHA1, 1), usual);
+    Document message = message("book", XmlSender.OAEP_SHA1, GCM);
+    remedy.getPrivateKey(RSA, null);
+    var faults =
+        Map.of(
+            List.of("--fail", "decrypt"), "WARNING ProviderException",
+            List.of("--unreachable"), "WARNING ProviderException",
+            List.of("--busy"), "WARNING InternalException");
+
+    for (var fault : faults.entrySet()) {
+      removeTheProvider();
+      applyTheRemedy();
+      try (var log = new Log(ContentKeyProvider.class)) {
+        Failures.during(
+            fault.getKey(),
+            () -> {
+              assertEquals(expected, failure(message, remedy));
+              assertEquals(expected, failure(message, remedy));
+            });
+
+        assertEquals(List.of(fault.getValue()), log.lines());
+      }
+    }
+    assertEquals("book", decrypt(message, remedy));
+  }
+
+  @Test
+  void decryptsAKeyThatHasLostALeadingZero() throws Exception {
+    var sender = new XmlSender(GCM);
+    String key = sender.shortEncryptedKey(certificate.getPublicKey(), keyInfo());
+
+    assertBothDecrypt(message(key, sender, "book"));
   }
 
   @Test
   void decryptsForTheOldKeyDuringARotation() throws Exception {
+    Crypto rotating = new OneKeyMerlin(Application.keyStore(), RSA, "rsa");
+    rotating.setCryptoProvider(ContentKeyProvider.NAME);
     Document message =
         Wss4jTest.encrypted(Application.certificate("rsa"), WSConstants.ISSUER_SERIAL);
 
-    assertEquals("book", decrypt(message, remedy));
+    assertEquals("book", decrypt(message, rotating));
     Application.assertHsmDid("decrypt", "rsa");
+  }
+
+  @Test
+  void refusesAMessageForAKeyThatIsNotNamed() throws Exception {
+    X509Certificate other = Application.certificate("rsa");
+
+    for (int identifier : List.of(WSConstants.ISSUER_SERIAL, WSConstants.BST_DIRECT_REFERENCE)) {
+      String refused = failure(Wss4jTest.encrypted(other, identifier), remedy).toString();
+      assertTrue(refused.contains("only the keys that you name"), refused);
+    }
+    assertEquals(Map.of(), TestHsm.current().operations("rsa"));
   }
 
   @Test
@@ -201,12 +286,18 @@ class Wss4jDecryptionRemedyTest {
     return assertThrows(WSSecurityException.class, () -> decrypt(message, crypto));
   }
 
+  private List<String> failure(Document message, Crypto crypto) {
+    return Failures.of(WSSecurityException.class, () -> decrypt(message, crypto));
+  }
+
   private String decrypt(Document message, Crypto crypto) throws Exception {
     var request = new RequestData();
     request.setDecCrypto(crypto);
     request.setCallbackHandler(Wss4jTest::givePassword);
     request.setAllowRSA15KeyTransportAlgorithm(allowsRsa15);
-    new WSSecurityEngine().processSecurityHeader(message, request);
+    var engine = new WSSecurityEngine();
+    engine.setWssConfig(config);
+    engine.processSecurityHeader(message, request);
     return WSSecurityUtil.findBodyElement(message).getTextContent();
   }
 
@@ -217,13 +308,21 @@ class Wss4jDecryptionRemedyTest {
   private Document message(String item, XmlSender.Transport transport, String method)
       throws Exception {
     var sender = new XmlSender(method);
-    String keyInfo =
-        """
+    return message(
+        sender.encryptedKey(transport, certificate.getPublicKey(), keyInfo()), sender, item);
+  }
+
+  private String keyInfo() {
+    return """
         <ds:KeyInfo><wsse:SecurityTokenReference><ds:X509Data><ds:X509IssuerSerial>
           <ds:X509IssuerName>%s</ds:X509IssuerName><ds:X509SerialNumber>%d</ds:X509SerialNumber>
         </ds:X509IssuerSerial></ds:X509Data></wsse:SecurityTokenReference></ds:KeyInfo>\
         """
-            .formatted(certificate.getIssuerX500Principal(), certificate.getSerialNumber());
+        .formatted(certificate.getIssuerX500Principal(), certificate.getSerialNumber());
+  }
+
+  private static Document message(String encryptedKey, XmlSender sender, String item)
+      throws Exception {
     return Xml.parse(
         """
         <soap:Envelope xmlns:soap="http://schemas.xmlsoap.org/soap/envelope/" xmlns:wsse="%s">
@@ -231,9 +330,6 @@ class Wss4jDecryptionRemedyTest {
           <soap:Body>%s</soap:Body>
         </soap:Envelope>\
         """
-            .formatted(
-                WSConstants.WSSE_NS,
-                sender.encryptedKey(transport, certificate.getPublicKey(), keyInfo),
-                sender.encryptedData(item, "")));
+            .formatted(WSConstants.WSSE_NS, encryptedKey, sender.encryptedData(item, "")));
   }
 }

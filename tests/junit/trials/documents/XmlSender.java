@@ -3,6 +3,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.spec.MGF1ParameterSpec;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import javax.crypto.Cipher;
@@ -54,9 +55,26 @@ final class XmlSender {
 
   /** Returns an {@code EncryptedKey}, with {@code keyInfo} before its value. */
   String encryptedKey(Transport transport, PublicKey recipient, String keyInfo) throws Exception {
+    return encryptedKey(transport, wrap(transport, recipient, key.getEncoded()), keyInfo);
+  }
+
+  /** Returns an {@code EncryptedKey} whose value has lost a leading zero. */
+  String shortEncryptedKey(PublicKey recipient, String keyInfo) throws Exception {
+    byte[] value;
+    do {
+      value = wrap(OAEP_SHA1, recipient, key.getEncoded());
+    } while (value[0] != 0);
+    return encryptedKey(OAEP_SHA1, Arrays.copyOfRange(value, 1, value.length), keyInfo);
+  }
+
+  static byte[] wrap(Transport transport, PublicKey recipient, byte[] key) throws Exception {
     String padding = transport.oaep() == null ? "PKCS1Padding" : "OAEPPadding";
     Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding, "SunJCE");
     rsa.init(Cipher.ENCRYPT_MODE, recipient, transport.oaep());
+    return rsa.doFinal(key);
+  }
+
+  static String encryptedKey(Transport transport, byte[] value, String keyInfo) {
     return """
     <e:EncryptedKey xmlns:e="%s" xmlns:ds="%s">
       <e:EncryptionMethod Algorithm="%s">%s</e:EncryptionMethod>%s%s
@@ -64,23 +82,22 @@ final class XmlSender {
     </e:EncryptedKey>\
     """
         .formatted(
-            ENC,
-            DSIG,
-            transport.algorithm(),
-            transport.children(),
-            keyInfo,
-            cipherData(rsa.doFinal(key.getEncoded())));
+            ENC, DSIG, transport.algorithm(), transport.children(), keyInfo, cipherData(value));
   }
 
   /** Returns an {@code EncryptedData}, with {@code keyInfo} before its value. */
   String encryptedData(String item, String keyInfo) throws Exception {
+    return encryptedData(("<item>" + item + "</item>").getBytes(StandardCharsets.UTF_8), keyInfo);
+  }
+
+  private String encryptedData(byte[] plaintext, String keyInfo) throws Exception {
     boolean isGcm = method.endsWith("gcm");
     String mode = isGcm ? "/GCM/NoPadding" : "/CBC/PKCS5Padding";
     Cipher cipher = Cipher.getInstance(key.getAlgorithm() + mode, "SunJCE");
     byte[] iv = random(isGcm ? 12 : cipher.getBlockSize());
     cipher.init(
         Cipher.ENCRYPT_MODE, key, isGcm ? new GCMParameterSpec(128, iv) : new IvParameterSpec(iv));
-    byte[] content = cipher.doFinal(("<item>" + item + "</item>").getBytes(StandardCharsets.UTF_8));
+    byte[] content = cipher.doFinal(plaintext);
     byte[] value = ByteBuffer.allocate(iv.length + content.length).put(iv).put(content).array();
 
     return """
@@ -94,6 +111,43 @@ final class XmlSender {
   Document order(String item, String encryptedKeys) throws Exception {
     String keyInfo = "<ds:KeyInfo>" + encryptedKeys + "</ds:KeyInfo>";
     return Xml.parse("<order>" + encryptedData(item, keyInfo) + "</order>");
+  }
+
+  Document order(byte[] plaintext, String encryptedKeys) throws Exception {
+    String keyInfo = "<ds:KeyInfo>" + encryptedKeys + "</ds:KeyInfo>";
+    return Xml.parse("<order>" + encryptedData(plaintext, keyInfo) + "</order>");
+  }
+
+  /** Returns another key of the right length. With CBC, it makes the last block a whole padding. */
+  byte[] wrongKeyThatFits(Document order) throws Exception {
+    byte[] value = Base64.getDecoder().decode(contentOf(order).getTextContent());
+    Cipher cipher = Cipher.getInstance(key.getAlgorithm() + "/CBC/NoPadding", "SunJCE");
+    int block = cipher.getBlockSize();
+    while (true) {
+      byte[] wrong = random(key.getEncoded().length);
+      if (method.endsWith("gcm")) {
+        return wrong;
+      }
+
+      var iv = new IvParameterSpec(value, value.length - 2 * block, block);
+      cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(wrong, key.getAlgorithm()), iv);
+      if (cipher.doFinal(value, value.length - block, block)[block - 1] == block) {
+        return wrong;
+      }
+    }
+  }
+
+  /** Makes the padding of CBC longer than a block. With GCM, the tag then does not match. */
+  Document withWrongPadding(Document order) {
+    byte[] value = Base64.getDecoder().decode(contentOf(order).getTextContent());
+    value[value.length - 1 - (method.contains("tripledes") ? 8 : 16)] ^= 0x40;
+    contentOf(order).setTextContent(Base64.getEncoder().encodeToString(value));
+    return order;
+  }
+
+  private static Element contentOf(Document order) {
+    var values = order.getElementsByTagNameNS(ENC, "CipherValue");
+    return (Element) values.item(values.getLength() - 1);
   }
 
   static Element encryptedDataOf(Document document) {
