@@ -10,7 +10,7 @@ from bridge.engine.findings.rules.table import FINDINGS
 from junit.trials.running import Result, Trial, jars_in
 from support.paths import ROOT
 
-GROUPS = ("tokens", "tls", "documents", "data")
+GROUPS = ("tokens", "tls", "documents", "data", "signing")
 
 _HEAD = "| library | use | result | finding |\n| --- | --- | --- | --- |\n"
 _TABLE = re.compile(re.escape(_HEAD) + r"(?:\|.*\n)*")
@@ -29,9 +29,11 @@ def with_tables(page: str) -> str:
 
 def libraries_of(name: str) -> dict[Trial, str]:
     """Return the library of each trial of a group, with its version."""
-    jars = jars_in(group(name).FOLDER)
+    folder = group(name).FOLDER
     return {
-        trial: f"{trial.library} {_version(trial.artifact, jars)}" if trial.artifact else trial.library
+        trial: f"{trial.library} {_version(trial.artifact, jars_in(folder / trial.versions))}"
+        if trial.artifact
+        else trial.library
         for trial in group(name).TRIALS
     }
 
