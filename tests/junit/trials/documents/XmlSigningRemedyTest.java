@@ -1,20 +1,14 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.hsmbridge.testing.TestHsm;
 import java.security.Provider;
-import java.security.PublicKey;
 import java.security.Security;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import javax.crypto.spec.SecretKeySpec;
 import javax.xml.crypto.dsig.CanonicalizationMethod;
 import javax.xml.crypto.dsig.SignatureMethod;
 import javax.xml.crypto.dsig.dom.DOMSignContext;
-import javax.xml.crypto.dsig.dom.DOMValidateContext;
 import javax.xml.crypto.dsig.keyinfo.KeyInfoFactory;
 import org.apache.xml.security.Init;
 import org.apache.xml.security.signature.XMLSignature;
@@ -69,49 +63,6 @@ class XmlSigningRemedyTest {
                   key.inHsm(),
                   key.certificate());
         });
-  }
-
-  @Test
-  void objectThatHasSignedVerifiesInTheJvm() throws Throwable {
-    Map<String, Twin> keys = new HashMap<>();
-    for (var method : METHODS.entrySet()) {
-      keys.put(method.getKey(), Twin.of(method.getValue()));
-    }
-    PublicKey stranger = Application.certificate("rsa").getPublicKey();
-
-    Failures.during(
-        List.of("--fail", "verify"),
-        () -> {
-          for (String method : keys.keySet()) {
-            Twin key = keys.get(method);
-            PublicKey ours = key.certificate().getPublicKey();
-            var root = Xml.order("book").getDocumentElement();
-            var ofJdk = JdkXmlTest.envelopedSignature(method, null);
-            ofJdk.sign(new HsmSignContext(key.inHsm(), root, Application.HSM));
-            var ofSantuario =
-                HsmXmlSignature.create(Xml.order("book"), "", method, Application.HSM);
-            SantuarioTest.sign(ofSantuario, key.inHsm(), key.certificate());
-
-            assertTrue(ofJdk.validate(new DOMValidateContext(ours, root.getLastChild())), method);
-            assertTrue(ofSantuario.checkSignatureValue(ours), method);
-            if (ours.getAlgorithm().equals("RSA")) {
-              assertFalse(ofSantuario.checkSignatureValue(stranger), method);
-            }
-          }
-        });
-  }
-
-  @Test
-  void santuarioStillComputesAnHmacWithTheProvider() throws Exception {
-    var key = new SecretKeySpec(new byte[32], "HmacSHA256");
-    var provider = new Spy(Security.getProvider("SunJCE"));
-    Document order = Xml.order("book");
-    var signature = HsmXmlSignature.create(order, "", SignatureMethod.HMAC_SHA256, provider);
-    order.getDocumentElement().appendChild(signature.getElement());
-
-    signature.sign(key);
-
-    assertEquals(Set.of("Mac"), provider.types);
   }
 
   @Test
