@@ -36,8 +36,8 @@ import javax.crypto.spec.SecretKeySpec;
  *       pair, because anybody with the public key could replace the data key with their own.
  *   <li>It cannot choose the cipher for your data. For new data, take GCM: CBC does not notice
  *       changes.
- *   <li>It opens no key if CloudHSM comes before the other providers of AES, because the JDK would
- *       then give the HSM the data too.
+ *   <li>It opens no key if CloudHSM comes before the other providers of AES, because the JDK then
+ *       offers it the data key, and AWS's provider may take that into the HSM.
  *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
  *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
  *   <li>An outage of the HSM is an unchecked exception, and damage is a checked one.
@@ -89,7 +89,7 @@ public final class DataKeys {
   private static void refuseHsmAsFirstProvider() {
     if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
       throw new IllegalStateException(
-          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+          "CloudHSM is the first provider of AES, so it may get the data too. Register it last");
     }
   }
 }

@@ -1,4 +1,5 @@
 import java.io.IOException;
+import java.math.BigInteger;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -7,8 +8,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
+import java.security.interfaces.RSAKey;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Map;
+import java.util.WeakHashMap;
 import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
@@ -69,6 +73,10 @@ public final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
   static {
     new SecureRandom().nextBytes(SECRET);
   }
+
+  /** Reading a modulus is a request to the cluster. */
+  private static final Map<PrivateKey, BigInteger> MODULI =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   private final PrivateKey key;
 
@@ -135,13 +143,28 @@ public final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
       PrivateKey key, AlgorithmIdentifier transport, AlgorithmIdentifier content, byte[] encrypted)
       throws CMSException {
     try {
+      byte[] ciphertext = withLeadingZeros(key, encrypted);
       return PKCSObjectIdentifiers.rsaEncryption.equals(transport.getAlgorithm())
-          ? decryptPkcs1(key, keyBytesOf(content), encrypted)
-          : decryptOaep(key, transport, encrypted);
+          ? decryptPkcs1(key, keyBytesOf(content), ciphertext)
+          : decryptOaep(key, transport, ciphertext);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       // An outage is an unchecked exception, and so is the HSM's refusal of the sender's algorithm.
       throw new CMSException("Cannot decrypt the key of the message", e);
     }
+  }
+
+  /** Some senders drop a ciphertext's leading zeros. BouncyCastle allows that, and the HSM not. */
+  private static byte[] withLeadingZeros(PrivateKey key, byte[] value) throws InvalidKeyException {
+    byte[] ciphertext = new byte[Math.max((modulusOf(key).bitLength() + 7) / 8, value.length)];
+    System.arraycopy(value, 0, ciphertext, ciphertext.length - value.length, value.length);
+    return ciphertext;
+  }
+
+  private static BigInteger modulusOf(PrivateKey key) throws InvalidKeyException {
+    if (!(key instanceof RSAKey rsa)) {
+      throw new InvalidKeyException("The private key is no RSA key");
+    }
+    return MODULI.computeIfAbsent(key, unused -> rsa.getModulus());
   }
 
   /** A sender who can tell a wrong padding from a wrong key can decrypt any message: RFC 3218. */
@@ -150,6 +173,7 @@ public final class DecryptingRecipient extends JceKeyTransEnvelopedRecipient {
     // Not a random key, which the sender would notice by sending one message twice.
     MessageDigest hash = MessageDigest.getInstance("SHA-512");
     hash.update(SECRET);
+    hash.update(modulusOf(key).toByteArray());
     hash.update((byte) length);
     byte[] wrongKey = Arrays.copyOf(hash.digest(encrypted), length);
 

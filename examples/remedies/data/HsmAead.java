@@ -30,7 +30,7 @@ import javax.crypto.spec.GCMParameterSpec;
  *       class.
  *   <li>The key needs {@code encrypt=true} and {@code decrypt=true}.
  *   <li>It refuses to work if CloudHSM comes before the other providers of AES, because the JDK
- *       would then give the HSM the data too.
+ *       then offers it the data keys, and AWS's provider may take them into the HSM.
  *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
  *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
  *   <li>An outage of the HSM is an unchecked exception, and damage is a checked one.
@@ -82,7 +82,7 @@ public record HsmAead(SecretKey key) implements Aead {
   private static void refuseHsmAsFirstProvider() {
     if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
       throw new IllegalStateException(
-          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+          "CloudHSM is the first provider of AES, so it may get the data too. Register it last");
     }
   }
 }

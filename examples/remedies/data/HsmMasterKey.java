@@ -40,8 +40,8 @@ import javax.crypto.spec.SecretKeySpec;
  *   <li>It cannot read messages whose materials manager had {@code requiredEncryptionContextKeys},
  *       because the SDK takes the missing context only for a keyring. Encrypt those again while you
  *       still have the key in software.
- *   <li>It refuses to work if CloudHSM comes before the other providers of AES, because the JDK
- *       would then give the HSM the data too.
+ *   <li>It refuses to work if CloudHSM comes before the other providers of AES, because each
+ *       message would then leave session keys in the HSM.
  *   <li>It refuses to encrypt unless the HSM's IV has 12 bytes, as on hsm2m.medium. AWS's samples
  *       say that it has 16 on hsm1.medium, so try it on such a cluster first.
  *   <li>It uses two classes that the SDK calls internal.
@@ -111,7 +111,7 @@ public final class HsmMasterKey extends JceMasterKey {
   private static void refuseHsmAsFirstProvider() {
     if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
       throw new IllegalStateException(
-          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+          "CloudHSM is the first provider of AES, so keys would stay in the HSM. Register it last");
     }
   }
 }

@@ -29,7 +29,7 @@ import org.springframework.security.crypto.encrypt.RsaSecretEncryptor;
  *       so it proves no sender.
  *   <li>The private key needs {@code decrypt=true}. Each data key is in the JVM's memory.
  *   <li>It refuses to work if CloudHSM comes before the other providers of AES, because the JDK
- *       would then give the HSM the data too.
+ *       then offers it the data keys, and AWS's provider may take them into the HSM.
  *   <li>Under Spring Boot 3.2, add {@code spring-security-rsa}, and import the two classes from
  *       {@code org.springframework.security.rsa.crypto}.
  * </ul>
@@ -53,7 +53,7 @@ public final class OaepEncryptors {
   private static void refuseHsmAsFirstProvider() {
     if (Security.getProviders("KeyGenerator.AES")[0].getName().equals("CloudHSM")) {
       throw new IllegalStateException(
-          "CloudHSM is the first provider of AES, so it would get the data too. Register it last");
+          "CloudHSM is the first provider of AES, so it may get the data too. Register it last");
     }
   }
 }

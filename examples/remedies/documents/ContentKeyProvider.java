@@ -9,6 +9,7 @@ import java.security.SecureRandom;
 import java.security.Security;
 import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import javax.crypto.BadPaddingException;
@@ -38,6 +39,7 @@ import javax.crypto.spec.SecretKeySpec;
  * <ul>
  *   <li>It takes only RSA keys. The message's key is in the JVM's memory, as it is with a private
  *       key in software.
+ *   <li>It refuses each message if CloudHSM is the first provider of AES or Triple DES.
  *   <li>Oracle's JDK takes ciphers only from signed providers, so this needs an OpenJDK build.
  *   <li>AWS may refuse OAEP with a label or with two different hashes, such as {@code
  *       rsa-oaep-mgf1p} with SHA-256. Ask your senders for {@code rsa-oaep} with {@code
@@ -186,6 +188,13 @@ public final class ContentKeyProvider extends Provider {
         throws InvalidKeyException {
       if (mode != Cipher.UNWRAP_MODE) {
         throw new InvalidKeyException("This cipher only unwraps keys.");
+      }
+      for (String generator : List.of("KeyGenerator.AES", "KeyGenerator.DESede")) {
+        if (Security.getProviders(generator)[0].getName().equals("CloudHSM")) {
+          throw new InvalidKeyException(
+              "CloudHSM is the first provider, so WSS4J's random keys would stay in the HSM, and"
+                  + " show a sender each wrong padding. Register it last.");
+        }
       }
 
       try {

@@ -1,18 +1,23 @@
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.SecureRandom;
 import java.security.interfaces.RSAKey;
 import java.security.spec.MGF1ParameterSpec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
+import javax.crypto.NoSuchPaddingException;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
@@ -64,12 +69,13 @@ import org.xml.sax.helpers.DefaultHandler;
  *   <li>AWS may refuse OAEP with a label or with two different hashes, such as {@code
  *       rsa-oaep-mgf1p} with SHA-256. Ask your senders for {@code rsa-oaep} with {@code
  *       mgf1sha256}. A cluster in FIPS mode refuses RSA 1.5.
- *   <li>Like Santuario, it accepts RSA 1.5 and CBC. All failures to decrypt give one exception, but
- *       a sender who changes such a document still learns from success and from timing, and can use
- *       that to decrypt it. Only OAEP with AES-GCM is safe from that, so check the algorithms or a
- *       signature first if senders see the result.
- *   <li>A failure of the HSM gives that exception too, because AWS does not document what it throws
- *       for a wrong padding. The cause is logged as a warning, with {@code System.Logger}.
+ *   <li>Like Santuario, {@code init} accepts RSA 1.5 and CBC. All failures to decrypt give one
+ *       exception, but a sender who changes a document still learns from success and from timing,
+ *       and can use that to decrypt it. The sender also chooses the algorithms, so it is not enough
+ *       that yours use better ones. If they all do, call {@link #initForOaepAndGcm} instead.
+ *   <li>A failure or refusal of the HSM gives that exception too, because AWS does not document
+ *       what it throws for a wrong padding. It is logged with {@code System.Logger}, as one warning
+ *       for the document.
  * </ul>
  */
 public final class HsmKeyResolver {
@@ -116,28 +122,43 @@ public final class HsmKeyResolver {
       XMLCipher cipher, Element encryptedData, PrivateKey privateKey, Provider provider)
       throws XMLSecurityException {
     var resolver = new HsmKeyResolver(cipher, encryptedData, privateKey, provider);
+    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(resolver.recipients(), resolver.isXml()));
+  }
 
-    String type = resolver.data.getType();
-    boolean saysXml =
-        EncryptionConstants.TYPE_ELEMENT.equals(type)
-            || EncryptionConstants.TYPE_CONTENT.equals(type);
-
-    // With CBC, a sender who removes the Type could tell a wrong padding from an error of doFinal.
-    boolean needsXml = saysXml || !resolver.hasTag();
-    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(needsXml));
+  /** Does the same as {@link #init}, but refuses CBC, and never tries a key with RSA 1.5. */
+  public static void initForOaepAndGcm(
+      XMLCipher cipher, Element encryptedData, PrivateKey privateKey, Provider provider)
+      throws XMLSecurityException {
+    var resolver = new HsmKeyResolver(cipher, encryptedData, privateKey, provider);
+    List<Recipient> withOaep =
+        resolver.recipients().stream().filter(each -> each.oaep() != null).toList();
+    if (withOaep.isEmpty() || !resolver.hasTag()) {
+      throw refusal("The EncryptedData lacks OAEP or AES-GCM. Ask the sender for both.");
+    }
+    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(withOaep, resolver.isXml()));
   }
 
   /**
    * Replaces {@code XMLCipher.decryptToByteArray}, for data that are no XML. CBC has no tag, so
    * damaged data, or data for another recipient, can give wrong bytes in place of an exception. Do
    * not show a sender what you find wrong with the bytes.
+   *
+   * <p>With CBC, the HSM's random answer to another recipient's RSA 1.5 fits the data about once in
+   * 4,000. Nothing then tells which key is right, so the call fails. OAEP or AES-GCM avoids that.
    */
   public static byte[] decryptToByteArray(
       XMLCipher cipher, Element encryptedData, PrivateKey privateKey, Provider provider)
       throws XMLSecurityException {
     var resolver = new HsmKeyResolver(cipher, encryptedData, privateKey, provider);
-    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(false));
+    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(resolver.recipients(), false));
     return cipher.decryptToByteArray(encryptedData);
+  }
+
+  /** CBC counts too: a sender who removes the Type could tell its padding from doFinal's error. */
+  private boolean isXml() {
+    return EncryptionConstants.TYPE_ELEMENT.equals(data.getType())
+        || EncryptionConstants.TYPE_CONTENT.equals(data.getType())
+        || !hasTag();
   }
 
   /** An {@code EncryptedKey} that may be for the private key. {@code oaep} is null for RSA 1.5. */
@@ -154,30 +175,37 @@ public final class HsmKeyResolver {
     }
   }
 
-  private record Candidate(Recipient recipient, SecretKey key) {}
-
   /**
    * Tries each recipient's key on the content. An HSM may answer another recipient's RSA 1.5 with
-   * random bytes in place of an error, and their length can fit by chance.
+   * random bytes in place of an error, and they can fit by chance.
    */
-  private SecretKey findKey(boolean needsXml) throws XMLSecurityException {
-    List<Candidate> fitting = new ArrayList<>();
-    for (Recipient recipient : recipients()) {
+  private SecretKey findKey(List<Recipient> recipients, boolean needsXml)
+      throws XMLSecurityException {
+    Map<SecretKey, Integer> plaintextLengths = new LinkedHashMap<>();
+    for (Recipient recipient : recipients) {
       SecretKey key = keyOf(recipient);
 
       // A random key stands in, so that a wrong padding takes about as long as damaged content.
-      if (decrypts(key == null ? randomKey() : key, needsXml) && key != null) {
+      byte[] plaintext = decrypt(key == null ? randomKey() : key, needsXml);
+      if (plaintext != null && key != null) {
         if (recipient.oaep() != null || hasTag()) {
           return key;
         }
-        fitting.add(new Candidate(recipient, key));
+        plaintextLengths.put(key, plaintext.length);
       }
     }
 
-    for (Candidate candidate : fitting) {
-      if (fitting.size() == 1 || isReallyPadded(candidate)) {
-        return candidate.key();
-      }
+    // Raw RSA would tell which key is right, but so it would to a sender who lists a key twice.
+    List<SecretKey> fitting = new ArrayList<>(plaintextLengths.keySet());
+    if (needsXml && !fitting.isEmpty()) {
+      // Random bytes are XML only if they are very few.
+      return Collections.max(fitting, Comparator.comparing(plaintextLengths::get));
+    }
+    if (fitting.size() > 1) {
+      fitting.removeIf(key -> key.getEncoded().length != keyBytes());
+    }
+    if (fitting.size() == 1) {
+      return fitting.get(0);
     }
 
     if (failureOfHsm != null) {
@@ -208,6 +236,9 @@ public final class HsmKeyResolver {
       } catch (XMLEncryptionException | RuntimeException e) {
         LOG.log(System.Logger.Level.DEBUG, "This EncryptedKey cannot be for the private key", e);
       }
+    }
+    if (recipients.isEmpty()) {
+      throw refusal("The data's KeyInfo has no EncryptedKey for RSA. Ask the sender to add one.");
     }
     recipients.sort(Comparator.comparingInt(Recipient::rank));
     return recipients;
@@ -242,24 +273,6 @@ public final class HsmKeyResolver {
     return fits ? new SecretKeySpec(key, JCEMapper.getJCEKeyAlgorithmFromURI(method)) : null;
   }
 
-  /**
-   * Tells a real key of RSA 1.5 from the HSM's random bytes. That gives up what those bytes are
-   * for, so it serves only to choose among several keys that all fit content in CBC.
-   */
-  private boolean isReallyPadded(Candidate candidate) {
-    byte[] block = decryptInHsm(candidate.recipient(), "NoPadding");
-    byte[] key = candidate.key().getEncoded();
-    if (block.length <= key.length) {
-      return false;
-    }
-
-    int difference = 0;
-    for (int i = 0; i < key.length; i++) {
-      difference |= key[i] ^ block[block.length - key.length + i];
-    }
-    return difference == 0;
-  }
-
   /** Returns no bytes after a failure. */
   private byte[] decryptInHsm(Recipient recipient, String padding) {
     try {
@@ -271,6 +284,9 @@ public final class HsmKeyResolver {
       }
       return rsa.doFinal(withLeadingZeros(recipient.ciphertext()));
     } catch (BadPaddingException | IllegalBlockSizeException hidden) {
+      return new byte[0];
+    } catch (NoSuchAlgorithmException | NoSuchPaddingException e) {
+      LOG.log(System.Logger.Level.DEBUG, "The provider lacks the hash of this EncryptedKey", e);
       return new byte[0];
     } catch (GeneralSecurityException | RuntimeException e) {
       // An outage, or a padding that the cluster refuses. Another recipient's key may still work.
@@ -291,7 +307,8 @@ public final class HsmKeyResolver {
     return ciphertext;
   }
 
-  private boolean decrypts(SecretKey key, boolean needsXml) throws XMLSecurityException {
+  /** Returns null unless the key fits the content. */
+  private byte[] decrypt(SecretKey key, boolean needsXml) throws XMLSecurityException {
     var parser = new QuietParser();
     try {
       cipher.init(XMLCipher.DECRYPT_MODE, key);
@@ -299,18 +316,22 @@ public final class HsmKeyResolver {
       if (needsXml) {
         parser.deserialize(plaintext, element.getParentNode());
       }
-      return true;
+      return plaintext;
     } catch (XMLEncryptionException | IOException | RuntimeException hidden) {
-      return false;
+      return null;
     } finally {
       cipher.init(XMLCipher.DECRYPT_MODE, null);
     }
   }
 
   private SecretKey randomKey() {
-    byte[] key = new byte[JCEMapper.getKeyLengthFromURI(method) / Byte.SIZE];
+    byte[] key = new byte[keyBytes()];
     RANDOM.nextBytes(key);
     return new SecretKeySpec(key, JCEMapper.getJCEKeyAlgorithmFromURI(method));
+  }
+
+  private int keyBytes() {
+    return JCEMapper.getKeyLengthFromURI(method) / Byte.SIZE;
   }
 
   private boolean hasTag() {

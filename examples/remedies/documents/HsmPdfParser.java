@@ -3,6 +3,7 @@ import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -15,6 +16,7 @@ import java.util.Set;
 import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
+import javax.crypto.NoSuchPaddingException;
 import javax.crypto.spec.OAEPParameterSpec;
 import org.apache.pdfbox.cos.COSArray;
 import org.apache.pdfbox.cos.COSName;
@@ -70,8 +72,9 @@ import org.bouncycastle.operator.GenericKey;
  *       encrypted one that has lost its {@code startxref}.
  *   <li>A wrong key, a wrong padding and a wrong length give one exception. But an envelope has no
  *       tag, so a sender who changes it can still learn whether the parser got past it.
- *   <li>A failure of the HSM gives that exception too, because AWS does not document what it throws
- *       for a wrong padding. The cause is logged as a warning, with {@code System.Logger}.
+ *   <li>A failure or refusal of the HSM gives that exception too, because AWS does not document
+ *       what it throws for a wrong padding. It is logged with {@code System.Logger}, as one warning
+ *       for the document.
  * </ul>
  */
 public final class HsmPdfParser extends PDFParser {
@@ -308,6 +311,9 @@ public final class HsmPdfParser extends PDFParser {
         }
         return rsa.doFinal(withLeadingZeros(encryptedKey));
       } catch (BadPaddingException | IllegalBlockSizeException hidden) {
+        return new byte[0];
+      } catch (NoSuchAlgorithmException | NoSuchPaddingException e) {
+        LOG.log(System.Logger.Level.DEBUG, "No provider has the hash of this PDF's key", e);
         return new byte[0];
       } catch (GeneralSecurityException | RuntimeException e) {
         LOG.log(System.Logger.Level.WARNING, "The HSM failed to decrypt a PDF's key", e);

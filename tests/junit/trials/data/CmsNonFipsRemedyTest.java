@@ -113,6 +113,26 @@ class CmsNonFipsRemedyTest {
   }
 
   @Test
+  void aWrongPaddingGivesAnotherKeyWithAnotherPrivateKey() throws Exception {
+    var other = new DecryptingRecipient(Application.privateKey("rsa")).setProvider(Envelopes.BC);
+    byte[] aboveTheModulus = new byte[256];
+    Arrays.fill(aboveTheModulus, (byte) 0xff);
+
+    assertFalse(Arrays.equals(firstBlock(aboveTheModulus), firstBlock(other, aboveTheModulus)));
+  }
+
+  @Test
+  void readsAKeyThatHasLostALeadingZero() throws Exception {
+    byte[] key;
+    do {
+      key = encrypted("PKCS1Padding", 32);
+    } while (key[0] != 0);
+    byte[] shorter = Arrays.copyOfRange(key, 1, key.length);
+
+    assertArrayEquals(firstBlock(stock, shorter), firstBlock(shorter));
+  }
+
+  @Test
   void anOutageGivesNoWrongKey() throws Exception {
     var message = Envelopes.withPkcs1(certificate, AES256_CBC);
 
@@ -131,8 +151,12 @@ class CmsNonFipsRemedyTest {
   }
 
   private byte[] firstBlock(byte[] key) throws Exception {
+    return firstBlock(remedy, key);
+  }
+
+  private static byte[] firstBlock(KeyTransRecipient recipient, byte[] key) throws Exception {
     var cbc = new AlgorithmIdentifier(AES256_CBC, new DEROctetString(new byte[16]));
-    return content(remedy, cbc, key).readNBytes(16);
+    return content(recipient, cbc, key).readNBytes(16);
   }
 
   private static InputStream content(

@@ -99,11 +99,11 @@ class KeyResolverRemedyTest {
   }
 
   @Test
-  void skipsAKeyOfRsa15ThatCannotBeForTheContent() throws Exception {
-    String tooShort = new XmlSender(XMLCipher.AES_128).encryptedKey(XmlSender.RSA_15, ours, "");
+  void skipsAKeyOfRsa15ThatIsForOtherContent() throws Exception {
+    String forOther = new XmlSender(XMLCipher.AES_128).encryptedKey(XmlSender.RSA_15, ours, "");
     String forUs = sender.encryptedKey(XmlSender.RSA_15, ours, "");
 
-    assertEquals("book", decrypt(sender.order("book", tooShort + forUs)));
+    assertEquals("book", decrypt(sender.order("book", forOther + forUs)));
   }
 
   @Test
@@ -127,7 +127,7 @@ class KeyResolverRemedyTest {
   }
 
   @Test
-  void decryptsBytesDespiteAKeyThatFitsByChance() throws Exception {
+  void neverGivesTheBytesOfAKeyThatFitsByChance() throws Exception {
     for (String method : ONE_OF_EACH_MODE) {
       var writer = new XmlSender(method);
       for (String keys : rsa15InBothOrders(writer)) {
@@ -140,11 +140,65 @@ class KeyResolverRemedyTest {
         usual.loadEncryptedData(order, data);
 
         assertArrayEquals(NO_XML, usual.decryptToByteArray(data));
-        assertArrayEquals(
-            NO_XML,
-            HsmKeyResolver.decryptToByteArray(XMLCipher.getInstance(), data, key.inHsm(), hsm));
+        if (method.endsWith("gcm")) {
+          assertArrayEquals(NO_XML, bytesOf(order, hsm));
+        } else {
+          assertThrows(XMLEncryptionException.class, () -> bytesOf(order, hsm));
+        }
       }
     }
+  }
+
+  @Test
+  void decryptsBytesIfTheKeyThatFitsByChanceHasAnotherLength() throws Exception {
+    var writer = new XmlSender(XMLCipher.AES_128);
+    for (String keys : rsa15InBothOrders(writer)) {
+      Document order = writer.order(NO_XML, keys);
+      var hsm = new ChanceFit(new XmlSender(XMLCipher.AES_256).wrongKeyThatFits(order));
+
+      assertArrayEquals(NO_XML, bytesOf(order, hsm));
+    }
+  }
+
+  /** Otherwise a sender who lists a key twice would learn whether its padding is right. */
+  @Test
+  void treatsTheRandomAnswerToAWrongPaddingLikeAKey() throws Exception {
+    var writer = new XmlSender(XMLCipher.AES_128);
+    String wronglyPadded = XmlSender.encryptedKey(XmlSender.RSA_15, ChanceFit.CIPHERTEXT, "");
+    Document order = writer.order("<a/>".getBytes(UTF_8), wronglyPadded + wronglyPadded);
+    var hsm = new ChanceFit(writer.wrongKeyThatFits(order));
+
+    assertArrayEquals(new byte[0], bytesOf(order, hsm));
+    assertEquals("", decrypt(XMLCipher.getInstance(), order, key.inHsm(), hsm));
+  }
+
+  @Test
+  void canRefuseAllButOaepAndGcmBeforeItAsksTheHsm() throws Exception {
+    var cbc = new XmlSender(XMLCipher.AES_128);
+    Document withCbc = cbc.order("book", cbc.encryptedKey(XmlSender.OAEP_SHA1, ours, ""));
+    Document safe = orderWith(XmlSender.OAEP_SHA1);
+    XMLCipher cipher = XMLCipher.getInstance();
+
+    for (Document order : List.of(withCbc, orderWith(XmlSender.RSA_15))) {
+      Element data = XmlSender.encryptedDataOf(order);
+      assertThrows(
+          XMLEncryptionException.class,
+          () -> HsmKeyResolver.initForOaepAndGcm(cipher, data, key.inHsm(), Application.HSM));
+    }
+    assertEquals(Map.of(), TestHsm.current().operations("known-rsa"));
+
+    Element data = XmlSender.encryptedDataOf(safe);
+    HsmKeyResolver.initForOaepAndGcm(cipher, data, key.inHsm(), Application.HSM);
+    assertEquals("book", cipher.doFinal(safe, data).getDocumentElement().getTextContent());
+  }
+
+  @Test
+  void saysSoIfNoKeyIsForRsa() throws Exception {
+    Document order = sender.order("book", "");
+
+    var refused = assertThrows(XMLEncryptionException.class, () -> decrypt(order));
+
+    assertTrue(refused.getMessage().contains("no EncryptedKey for RSA"), refused.getMessage());
   }
 
   @Test
@@ -346,6 +400,11 @@ class KeyResolverRemedyTest {
         writer.order(NO_XML, forUs),
         method.endsWith("gcm") ? noXml : withoutType(noXml),
         textAsRoot);
+  }
+
+  private byte[] bytesOf(Document order, Provider hsm) throws Exception {
+    Element data = XmlSender.encryptedDataOf(order);
+    return HsmKeyResolver.decryptToByteArray(XMLCipher.getInstance(), data, key.inHsm(), hsm);
   }
 
   private static Document withoutType(Document order) {

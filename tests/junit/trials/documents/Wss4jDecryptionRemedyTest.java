@@ -88,6 +88,25 @@ class Wss4jDecryptionRemedyTest {
         });
   }
 
+  /** WSS4J's random key would be in the HSM, and fail in another way than damaged content. */
+  @Test
+  void refusesEachMessageIfTheHsmIsTheFirstProvider() throws Exception {
+    List<Document> messages =
+        List.of(damaged(XmlSender.OAEP_SHA1, 0), damaged(XmlSender.OAEP_SHA1, 1));
+
+    Security.removeProvider("CloudHSM");
+    Security.insertProviderAt(Application.HSM, 1);
+    try {
+      List<String> failure = failure(messages.get(0), remedy);
+
+      assertEquals(failure, failure(messages.get(1), remedy));
+      assertTrue(failure.toString().contains("Register it last"), failure::toString);
+    } finally {
+      Security.removeProvider("CloudHSM");
+      Security.addProvider(Application.HSM);
+    }
+  }
+
   @Test
   void decryptsWithEachKeyIdentifier() throws Exception {
     for (int identifier :
