@@ -30,8 +30,8 @@ import java.util.ServiceLoader;
  * <ul>
  *   <li>The provider {@code CloudHSM} must be registered.
  *   <li>apksig still chooses the digests. For the scheme v1 it takes SHA-256 with each curve, which
- *       a cluster in FIPS mode refuses for P-384 and P-521. Use P-256, or turn v1 off if your app
- *       needs Android 7 or later.
+ *       a cluster in FIPS mode refuses for P-384 and P-521. Use P-256, or turn v1 off if your app's
+ *       {@code minSdkVersion} is 24 or more.
  *   <li>It does not serve the {@code apksigner} command, which can use EC keys through SunPKCS11.
  * </ul>
  */

@@ -1,12 +1,15 @@
 import java.security.KeyStore;
 import java.security.KeyStoreException;
+import java.security.cert.CRL;
 import java.security.cert.Certificate;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Objects;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import org.eclipse.jetty.util.resource.Resource;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
@@ -28,8 +31,8 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
  * <ul>
  *   <li>It drops the suites {@code TLS_RSA_…}, even if you have removed them from Jetty's
  *       exclusions. The HSM would decrypt the PKCS#1 v1.5 data of any client with them.
- *   <li>It refuses {@code setSslContext}, and a trust store's file without {@code
- *       setTrustStoreType}.
+ *   <li>It refuses {@code setSslContext}, a trust store's file without {@code setTrustStoreType},
+ *       and mutual TLS that would fall back on the JVM's CAs.
  *   <li>As with any keystore, Jetty may show each pair of the file unless you call {@code
  *       setCertAlias}. This class cannot know which pairs are for TLS.
  *   <li>Once Jetty has started, {@link #getKeyStore} returns the copy, which has no keys.
@@ -77,10 +80,21 @@ public class HsmSslContextFactory extends SslContextFactory.Server {
   }
 
   @Override
+  protected TrustManager[] getTrustManagers(KeyStore trusted, Collection<? extends CRL> revoked)
+      throws Exception {
+    if (trusted == null && (getNeedClientAuth() || getWantClientAuth())) {
+      throw new KeyStoreException(
+          "Without a trust store, Jetty would admit all clients of the JVM's CAs: call"
+              + " setTrustStorePath or setTrustStore");
+    }
+    return super.getTrustManagers(trusted, revoked);
+  }
+
+  @Override
   public void setSslContext(SSLContext context) {
     throw new UnsupportedOperationException(
         "With an SSLContext, Jetty ignores its trust store, and may admit all clients of the JVM's"
-            + " CAs: call setKeyStore or setKeyStorePath instead");
+            + " CAs: give this factory the keystore and the trust store instead");
   }
 
   @Override

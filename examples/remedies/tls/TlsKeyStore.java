@@ -47,6 +47,8 @@ import java.util.Map;
  *   <li>A keystore cannot choose a server's cipher suites. If you build the server yourself, leave
  *       out {@code TLS_RSA_…}, which JDK 17 may have by default: the HSM would decrypt the PKCS#1
  *       v1.5 data of any client. The remedies for Netty, gRPC, Tomcat and Jetty do that.
+ *   <li>A server with its own setting for the alias, such as Spring's {@code
+ *       server.ssl.key-alias}, does not need it to choose a pair.
  *   <li>It reads the pairs once, so load it again after you add a pair or renew a certificate.
  *   <li>It has no trusted certificates, so keep your trust managers.
  *   <li>An EC key needs the security property of the remedy {@code preferred.security}.

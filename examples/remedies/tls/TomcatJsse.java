@@ -56,11 +56,18 @@ import org.apache.tomcat.util.net.jsse.JSSEUtil;
  * <p><b>Limits:</b>
  *
  * <ul>
+ *   <li>It refuses what only OpenSSL reads: {@code caCertificateFile}, {@code caCertificatePath},
+ *       {@code certificateRevocationListPath}, {@code OpenSSLConf} and {@code
+ *       disableSessionTickets}. CloudHSM's keystore needs a {@code certificateKeyAlias}.
  *   <li>Mutual TLS needs a trust store of its own, not that of {@code javax.net.ssl.trustStore}.
- *   <li>Revocation is checked as you set it: with {@code ocspEnabled}, which is off by default, or
- *       {@code certificateRevocationListFile}. A Tomcat without {@code ocspEnabled} asks OCSP
- *       responders by default with OpenSSL, and never with the JDK's TLS. There, mutual TLS is
- *       refused unless you set that file, {@code revocationEnabled} or a trust manager of your own.
+ *   <li>For revocation, set either {@code certificateRevocationListFile} or {@code ocspEnabled}.
+ *       Both are off by default. With OCSP, Tomcat admits a revoked client while the responder is
+ *       down, unless {@code ocspSoftFail} is false.
+ *   <li>Tomcat 11.0.18 has {@code ocspEnabled}, and 11.0.15 and 10.1.50 lack it. With OpenSSL and
+ *       {@code caCertificateFile}, those ask OCSP responders by default, and this class cannot see
+ *       whether you relied on that. So there, mutual TLS needs a revocation list, a trust manager
+ *       of your own, or {@code revocationEnabled}. The last refuses all clients until you set up
+ *       the JDK's check, as with the security property {@code ocsp.enable}.
  *   <li>The server cannot ask for a certificate after the handshake, as {@code CLIENT-CERT} does
  *       without {@code certificateVerification}. {@code optionalNoCA} acts as {@code optional}.
  *   <li>It drops the suites {@code TLS_RSA_…}, even if you name them. The server could be a padding
@@ -80,7 +87,8 @@ public final class TomcatJsse extends JSSEImplementation {
   /**
    * Chooses this class for a connector of an embedded Tomcat. Call it before Tomcat starts.
    *
-   * <p>It checks the hosts at once too, because such a Tomcat only logs a connector that fails.
+   * <p>It checks the hosts' settings at once too, because such a Tomcat only logs a connector that
+   * fails. A missing alias shows only at the start, when Tomcat loads the keystore.
    *
    * @throws IllegalArgumentException for a host that is refused, or a connector for TLS without any
    * @throws IllegalStateException if the connector has already chosen its TLS
@@ -161,7 +169,8 @@ public final class TomcatJsse extends JSSEImplementation {
         throw refusal(
             host,
             "the JDK would admit all clients of the JVM's CAs",
-            "set truststoreFile to a file with only your clients' CAs");
+            "set truststoreFile to your clients' CAs, in another file than"
+                + " javax.net.ssl.trustStore");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -170,14 +179,23 @@ public final class TomcatJsse extends JSSEImplementation {
 
   private static void checkRevocation(SSLHostConfig host) {
     String list = host.getCertificateRevocationListFile();
-    boolean isAsked = (list != null && !list.isEmpty()) || host.getRevocationEnabled();
+    boolean hasList = list != null && !list.isEmpty();
+    boolean isAsked = hasList || host.getRevocationEnabled();
     try {
-      isAsked |= (boolean) SSLHostConfig.class.getMethod("getOcspEnabled").invoke(host);
+      if ((boolean) SSLHostConfig.class.getMethod("getOcspEnabled").invoke(host)) {
+        if (hasList) {
+          throw refusal(
+              host,
+              "the JDK ignores the revocation list whenever an OCSP responder answers",
+              "remove ocspEnabled or certificateRevocationListFile");
+        }
+        isAsked = true;
+      }
     } catch (ReflectiveOperationException olderTomcat) {
       if (!isAsked && !hasOwnTrustManager(host)) {
         throw refusal(
             host,
-            "this Tomcat can ask OCSP responders only with OpenSSL",
+            "this Tomcat asks OCSP responders by default only with OpenSSL",
             "upgrade to one that has ocspEnabled, or set certificateRevocationListFile");
       }
     }

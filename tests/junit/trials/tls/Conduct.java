@@ -158,12 +158,27 @@ record Conduct(Map<String, String> accepted, List<String> suites) {
       SSLSession first = socket.getSession();
       first.invalidate();
 
-      socket.startHandshake();
-      for (int i = 0; i < 10 && socket.getSession() == first; i++) {
-        socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
-        socket.getInputStream().read(new byte[1024]);
+      try {
+        socket.startHandshake();
+        for (int i = 0; i < 10 && socket.getSession() == first; i++) {
+          socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
+          socket.getInputStream().read(new byte[1024]);
+        }
+        return socket.getSession() != first;
+      } catch (SSLException | SocketException refused) {
+        return false;
       }
-      return socket.getSession() != first;
+    }
+  }
+
+  /** Returns whether a server agrees to a suite of TLS 1.2. */
+  static boolean agreesTo(String suite, int port) throws Exception {
+    SSLParameters parameters = allowing("TLSv1.2");
+    parameters.setCipherSuites(new String[] {suite});
+
+    try (var socket = (SSLSocket) context(null).getSocketFactory().createSocket(Peer.HOST, port)) {
+      shakeHands(socket, parameters);
+      return true;
     } catch (SSLException | SocketException refused) {
       return false;
     }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.Security;
+import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -97,6 +98,25 @@ class JettyRemedyTest {
 
     String message = assertThrows(KeyStoreException.class, factory::start).getMessage();
     assertTrue(message.contains("call setTrustStoreType"), message);
+  }
+
+  @Test
+  void refusesMutualTlsThatWouldTrustTheJvm() throws Exception {
+    var usual = new SslContextFactory.Server();
+    var remedied = new HsmSslContextFactory();
+    usual.setKeyStore(Twin.RSA.softwareKeys());
+    remedied.setKeyStore(TlsKeyStore.of(Application.keyStore(), null, Twin.RSA.label()));
+    for (SslContextFactory.Server factory : List.of(usual, remedied)) {
+      factory.setKeyStorePassword("changeit");
+      factory.setNeedClientAuth(true);
+    }
+
+    Conduct admitting =
+        Peer.whileJvmTrustsStranger(() -> JettyTest.whileServing(usual, Conduct::ofServer));
+
+    assertEquals(Set.of("TLSv1.3 stranger", "TLSv1.2 stranger"), admitting.accepted().keySet());
+    String message = assertThrows(KeyStoreException.class, remedied::start).getMessage();
+    assertTrue(message.contains("setTrustStorePath"), message);
   }
 
   @Test

@@ -1,5 +1,7 @@
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.hsmbridge.testing.TestHsm;
 import java.io.OutputStream;
@@ -57,6 +59,8 @@ class KafkaTest {
     try {
       broker.startup();
       send(client, "Two books");
+      assertTrue(Conduct.agreesTo("TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", port));
+      assertFalse(Conduct.agreesTo(Conduct.RSA_KEY_EXCHANGE, port));
       return receive(client);
     } finally {
       broker.shutdown();
@@ -96,6 +100,8 @@ class KafkaTest {
     settings.put("ssl.keystore.type", "CloudHSM");
     settings.put("ssl.keystore.location", keystore);
     settings.put("ssl.keystore.password", "changeit");
+    settings.put(
+        "ssl.cipher.suites", "TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
     return settings;
   }
 

@@ -198,6 +198,17 @@ class TomcatRemedyTest {
   }
 
   @Test
+  void refusesOcspThatWouldOverruleTheRevocationList() throws Exception {
+    SSLHostConfig host = inHsm();
+    host.setCertificateVerification("required");
+    host.setTrustStore(Peer.trustStore());
+    host.setCertificateRevocationListFile("revoked.crl");
+    host.setOcspEnabled(true);
+
+    assertRefuses("remove ocspEnabled or", () -> remedied(host));
+  }
+
+  @Test
   void refusesRevocationThatItsTrustManagerIgnores() throws Exception {
     try (var ca = new RevokingCa()) {
       SSLHostConfig usual = ca.trustedBy(TomcatTest.hostInSoftware());

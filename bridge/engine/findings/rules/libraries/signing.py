@@ -36,8 +36,8 @@ REMEDIES = (
     LibraryRemedy(
         ("com.android.apksig.",),
         ("ecdsa-weak-hash",),
-        "apksig takes SHA-256 for the scheme v1 with each curve. Use a key on P-256, turn v1 off if your app needs "
-        "Android 7 or later, or pass `--enable-ecdsa-with-weak-hash-function` to `configure-jce`",
+        "apksig takes SHA-256 for the scheme v1 with each curve. Use a key on P-256, turn v1 off if your app's "
+        "`minSdkVersion` is 24 or more, or pass `--enable-ecdsa-with-weak-hash-function` to `configure-jce`",
         "signing/HsmApkKey.java",
     ),
 )

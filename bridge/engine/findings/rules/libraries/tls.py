@@ -10,7 +10,7 @@ REMEDIES = (
         ("io.grpc.netty.shaded.io.netty.handler.ssl.PemPrivateKey",),
         NO_BYTES,
         "gRPC gives the key's bytes to BoringSSL. With `GrpcSslContexts`, pass your builder to `GrpcJdkTls.build`. "
-        "Otherwise start Java with the options in `grpc.options`, which lies beside it, in production too",
+        "Otherwise start Java with the options in `grpc.options`, from that remedy's folder, in production too",
         "tls/GrpcJdkTls.java",
     ),
     LibraryRemedy(

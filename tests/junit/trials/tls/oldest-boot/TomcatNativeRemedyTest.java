@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.Base64;
 import java.util.Set;
 import org.apache.catalina.connector.Connector;
@@ -77,7 +78,7 @@ class TomcatNativeRemedyTest {
 
   /** The reason why the remedy refuses mutual TLS without a check for revocation in this Tomcat. */
   @Test
-  void onlyOpenSslAsksTheOcspResponder() throws Exception {
+  void changingFromCaCertificateFileToTrustStoreLosesOcsp() throws Exception {
     try (var ca = new RevokingCa()) {
       SSLHostConfig usual = TomcatTest.hostInSoftware();
       usual.setCertificateVerification("required");
@@ -94,6 +95,27 @@ class TomcatNativeRemedyTest {
       connector.setProperty("sslImplementationName", JSSEImplementation.class.getName());
       assertEquals(
           Set.of("good", "revoked"), TomcatNativeTest.whileServing(connector, ca::admitted));
+    }
+  }
+
+  @Test
+  void revocationEnabledAdmitsNobodyUntilTheJdkAsksTheResponder() throws Exception {
+    try (var ca = new RevokingCa()) {
+      SSLHostConfig host = ca.trustedBy(TomcatTest.hostInHsm("rsa"));
+      host.setRevocationEnabled(true);
+      Connector connector = TomcatTest.connector(host);
+      TomcatJsse.configure(connector);
+
+      TomcatNativeTest.whileServing(
+          connector,
+          port -> {
+            assertEquals(Set.of(), ca.admitted(port));
+            Security.setProperty("ocsp.enable", "true");
+            assertEquals(Set.of("good"), ca.admitted(port));
+            return null;
+          });
+    } finally {
+      Security.setProperty("ocsp.enable", "false");
     }
   }
 
