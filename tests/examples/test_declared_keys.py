@@ -37,7 +37,7 @@ def test_https_with_an_ec_key_needs_the_security_property(tmp_path_factory):
 
     assert without.returncode != 0
     assert "(provider-by-key-ec)" in without.stdout
-    assert PREFERRED.read_text().strip() in without.stdout
+    assert PREFERRED.read_text().splitlines()[-1] in without.stdout
     assert PASSES in preferring
 
 

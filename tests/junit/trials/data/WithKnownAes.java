@@ -1,11 +1,8 @@
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import io.hsmbridge.testing.TestHsm;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.SecureRandom;
@@ -86,20 +83,6 @@ abstract class WithKnownAes {
       cause = cause.getCause();
     }
     assertTrue(cause.toString().contains(words), cause.toString());
-  }
-
-  /** Fails unless the code throws while these operations fail, with the HSM's error as a cause. */
-  static void assertShowsOutage(String operation, Executable code) {
-    TestHsm.current().fault("--fail", operation);
-    try {
-      Throwable cause = assertThrows(Exception.class, code);
-      while (cause != null && !(cause instanceof ProviderException)) {
-        cause = cause.getCause();
-      }
-      assertNotNull(cause, "the HSM's exception");
-    } finally {
-      TestHsm.current().fault("--clear");
-    }
   }
 
   private static final class Swapped extends Provider {

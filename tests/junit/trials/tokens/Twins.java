@@ -1,14 +1,11 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
-import io.hsmbridge.testing.TestHsm;
 import java.security.Key;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -118,19 +115,5 @@ final class Twins {
   static void assertBothRefuse(Executable usual, Executable remedy) {
     Exception expected = assertThrows(Exception.class, usual);
     assertEquals(expected.getClass(), assertThrows(Exception.class, remedy).getClass());
-  }
-
-  /** Fails unless the code throws while these operations fail, with the HSM's error as a cause. */
-  static void assertShowsOutage(String operation, Executable code) {
-    TestHsm.current().fault("--fail", operation);
-    try {
-      Throwable cause = assertThrows(Exception.class, code);
-      while (cause != null && !(cause instanceof ProviderException)) {
-        cause = cause.getCause();
-      }
-      assertNotNull(cause, "the HSM's exception");
-    } finally {
-      TestHsm.current().fault("--clear");
-    }
   }
 }
