@@ -36,7 +36,7 @@ class Wss4jDecryptionRemedyTest {
   private static final String GCM = WSConstants.AES_256_GCM;
 
   private final X509Certificate certificate = Application.certificate(RSA);
-  private final Crypto usual = Wss4jSigningRemedyTest.merlin(Application.inSoftware(RSA));
+  private final Crypto usual = OneKeyMerlinRemedyTest.merlin(Application.inSoftware(RSA));
   private final Crypto remedy = new OneKeyMerlin(Application.keyStore(), RSA);
   private final WSSConfig config = WSSConfig.getNewInstance();
   private boolean allowsRsa15;
@@ -274,7 +274,7 @@ class Wss4jDecryptionRemedyTest {
   @Test
   void refusesAMessageForAKeyThatIsOnlyInTheHsm() throws Exception {
     X509Certificate other = Application.certificate("rsa");
-    Crypto withoutIt = new OneKeyMerlin(Wss4jSigningRemedyTest.withOnlyOurChain(), RSA);
+    Crypto withoutIt = new OneKeyMerlin(OneKeyMerlinRemedyTest.withOnlyOurChain(), RSA);
     withoutIt.setCryptoProvider(ContentKeyProvider.NAME);
 
     for (int identifier : List.of(WSConstants.ISSUER_SERIAL, WSConstants.BST_DIRECT_REFERENCE)) {
