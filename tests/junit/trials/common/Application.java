@@ -1,7 +1,3 @@
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-
-import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.testing.TestHsm;
 import java.io.FileInputStream;
@@ -15,7 +11,6 @@ import java.security.Security;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import javax.crypto.SecretKey;
-import org.junit.jupiter.api.function.Executable;
 
 /** What an application does before it calls a library: it adds the provider last, as AWS says. */
 final class Application {
@@ -76,20 +71,6 @@ final class Application {
     var operations = TestHsm.current().operations(label);
     if (!operations.containsKey(operation)) {
       throw new AssertionError("The HSM has done only " + operations + " with " + label);
-    }
-  }
-
-  /** Fails unless the code throws while these operations fail, with the HSM's error as a cause. */
-  static void assertShowsOutage(String operation, Executable code) {
-    TestHsm.current().fault("--fail", operation);
-    try {
-      Throwable cause = assertThrows(Exception.class, code);
-      while (cause != null && !(cause instanceof ProviderException)) {
-        cause = cause.getCause();
-      }
-      assertNotNull(cause, "the HSM's exception");
-    } finally {
-      TestHsm.current().fault("--clear");
     }
   }
 }

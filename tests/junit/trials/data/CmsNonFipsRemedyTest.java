@@ -136,7 +136,7 @@ class CmsNonFipsRemedyTest {
   void anOutageGivesNoWrongKey() throws Exception {
     var message = Envelopes.withPkcs1(certificate, AES256_CBC);
 
-    Application.assertShowsOutage("decrypt", () -> Envelopes.open(message, remedy));
+    Failures.assertShowsOutage("decrypt", () -> Envelopes.open(message, remedy));
   }
 
   /** Returns the different exceptions for content whose tag fits none of the keys. */

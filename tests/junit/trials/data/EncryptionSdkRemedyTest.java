@@ -123,7 +123,7 @@ class EncryptionSdkRemedyTest extends WithKnownAes {
   void showsAnOutage() {
     byte[] message = crypto.encryptData(remedy, CONTENT, CONTEXT).getResult();
 
-    Application.assertShowsOutage("decrypt", () -> crypto.decryptData(remedy, message));
+    Failures.assertShowsOutage("decrypt", () -> crypto.decryptData(remedy, message));
   }
 
   private static void assertRefuses(

@@ -237,7 +237,7 @@ class S3RemedyTest extends WithKnownAes {
     for (Twins twins : List.of(aes, rsa)) {
       Bucket.put(client(twins.stock()), "theirs", CONTENT);
 
-      Application.assertShowsOutage("decrypt", () -> Bucket.get(client(twins.remedy()), "theirs"));
+      Failures.assertShowsOutage("decrypt", () -> Bucket.get(client(twins.remedy()), "theirs"));
     }
   }
 

@@ -116,7 +116,7 @@ class SpringRemedyTest extends WithKnownAes {
   void anOutageIsNoDamagedDataKey() throws Exception {
     byte[] stored = DataKeys.seal(inHsm, "invoices", dataKey);
 
-    Application.assertShowsOutage("decrypt", () -> DataKeys.open(inHsm, "invoices", stored));
+    Failures.assertShowsOutage("decrypt", () -> DataKeys.open(inHsm, "invoices", stored));
   }
 
   private static KeyPair pairInHsm() {

@@ -124,7 +124,7 @@ class TinkRemedyTest extends WithKnownAes {
     Aead aead = KmsEnvelopeAead.create(PredefinedAeadParameters.AES256_GCM, new HsmAead(inHsm));
     byte[] ciphertext = aead.encrypt(CONTENT, CONTEXT);
 
-    Application.assertShowsOutage("decrypt", () -> aead.decrypt(ciphertext, CONTEXT));
+    Failures.assertShowsOutage("decrypt", () -> aead.decrypt(ciphertext, CONTEXT));
   }
 
   static Aead aeadOf(SecretKey key) throws GeneralSecurityException {

@@ -86,7 +86,7 @@ class Auth0RemedyTest {
 
     var wrong = assertThrows(SignatureVerificationException.class, () -> subjectOf(forged, remedy));
     assertNull(wrong.getCause());
-    Application.assertShowsOutage("sign", () -> subjectOf(valid, remedy));
+    Failures.assertShowsOutage("sign", () -> subjectOf(valid, remedy));
   }
 
   private static void assertVerifiesAlike(Algorithm usual, Algorithm remedy, String valid) {

@@ -151,7 +151,7 @@ class JjwtRemedyTest {
     Twins.Pair pair = Twins.pair("known-rsa");
     String token = Envelopes.byNimbus(pair.publicKey(), "RSA-OAEP-256", "A256GCM");
 
-    Application.assertShowsOutage("decrypt", () -> open(HsmRsaOaep.parser(), pair.inHsm(), token));
+    Failures.assertShowsOutage("decrypt", () -> open(HsmRsaOaep.parser(), pair.inHsm(), token));
   }
 
   private static String sign(JwtBuilder builder, String algorithm, PrivateKey key) {

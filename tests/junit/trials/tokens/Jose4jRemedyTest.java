@@ -42,7 +42,7 @@ class Jose4jRemedyTest {
     Twins.Pair pair = Twins.pair("known-rsa");
     String token = Envelopes.byNimbus(pair.publicKey(), "RSA-OAEP-256", "A256GCM");
 
-    Application.assertShowsOutage("decrypt", () -> inHsm(pair, token));
+    Failures.assertShowsOutage("decrypt", () -> inHsm(pair, token));
   }
 
   private static String signInHsm(String algorithm, Twins.Pair pair) throws Exception {

@@ -106,7 +106,7 @@ class NimbusRemedyTest {
     String token = Envelopes.byNimbus(pair.publicKey(), "RSA-OAEP-256", "A256GCM");
     var remedy = NimbusTest.with(new HsmRsaDecrypter(pair.inHsm()));
 
-    Application.assertShowsOutage("decrypt", () -> remedy.subjectOf(token));
+    Failures.assertShowsOutage("decrypt", () -> remedy.subjectOf(token));
   }
 
   private static JWSSigner signer(PrivateKey key) throws Exception {

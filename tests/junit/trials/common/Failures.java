@@ -1,5 +1,8 @@
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.testing.TestHsm;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +19,17 @@ final class Failures {
       chain.add(each.getClass().getName() + ": " + each.getMessage());
     }
     return chain;
+  }
+
+  /** Fails unless a call throws while these operations fail, with the HSM's error as a cause. */
+  static void assertShowsOutage(String operation, Executable call) {
+    Executable check =
+        () -> {
+          List<String> causes = of(Exception.class, call);
+          String ofHsm = ProviderException.class.getName() + ":";
+          assertTrue(causes.stream().anyMatch(each -> each.startsWith(ofHsm)), causes::toString);
+        };
+    assertDoesNotThrow(() -> during(List.of("--fail", operation), check));
   }
 
   /** Runs a call while the HSM has a fault. */
