@@ -122,7 +122,8 @@ public final class HsmKeyResolver {
       XMLCipher cipher, Element encryptedData, PrivateKey privateKey, Provider provider)
       throws XMLSecurityException {
     var resolver = new HsmKeyResolver(cipher, encryptedData, privateKey, provider);
-    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(resolver.recipients(), resolver.isXml()));
+    SecretKey key = resolver.findKey(resolver.recipients(), resolver.mustBeXml());
+    cipher.init(XMLCipher.DECRYPT_MODE, key);
   }
 
   /** Does the same as {@link #init}, but refuses CBC, and never tries a key with RSA 1.5. */
@@ -135,7 +136,7 @@ public final class HsmKeyResolver {
     if (withOaep.isEmpty() || !resolver.hasTag()) {
       throw refusal("The EncryptedData lacks OAEP or AES-GCM. Ask the sender for both.");
     }
-    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(withOaep, resolver.isXml()));
+    cipher.init(XMLCipher.DECRYPT_MODE, resolver.findKey(withOaep, resolver.mustBeXml()));
   }
 
   /**
@@ -154,8 +155,11 @@ public final class HsmKeyResolver {
     return cipher.decryptToByteArray(encryptedData);
   }
 
-  /** CBC counts too: a sender who removes the Type could tell its padding from doFinal's error. */
-  private boolean isXml() {
+  /**
+   * With CBC, the data must be XML whatever their Type says. Otherwise a sender could remove the
+   * Type, and tell a wrong padding here from a plaintext that {@code doFinal} cannot parse.
+   */
+  private boolean mustBeXml() {
     return EncryptionConstants.TYPE_ELEMENT.equals(data.getType())
         || EncryptionConstants.TYPE_CONTENT.equals(data.getType())
         || !hasTag();
@@ -195,7 +199,8 @@ public final class HsmKeyResolver {
       }
     }
 
-    // Raw RSA would tell which key is right, but so it would to a sender who lists a key twice.
+    // Raw RSA could show which key has a right padding. But a sender who lists one key twice would
+    // then learn that too.
     List<SecretKey> fitting = new ArrayList<>(plaintextLengths.keySet());
     if (needsXml && !fitting.isEmpty()) {
       // Random bytes are XML only if they are very few.
@@ -261,11 +266,7 @@ public final class HsmKeyResolver {
 
   /** Returns null unless the HSM answers with bytes that the content's cipher takes as a key. */
   private SecretKey keyOf(Recipient recipient) {
-    OAEPParameterSpec oaep = recipient.oaep();
-    // AWS's OAEPPadding stands for SHA-1, and each hash has a name of its own.
-    String padding =
-        oaep == null ? "PKCS1Padding" : "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
-    byte[] key = decryptInHsm(recipient, padding);
+    byte[] key = decryptInHsm(recipient);
 
     // The JDK would pass a key that its own cipher refuses on to the HSM.
     boolean fits =
@@ -274,13 +275,18 @@ public final class HsmKeyResolver {
   }
 
   /** Returns no bytes after a failure. */
-  private byte[] decryptInHsm(Recipient recipient, String padding) {
+  private byte[] decryptInHsm(Recipient recipient) {
+    OAEPParameterSpec oaep = recipient.oaep();
+    // AWS's OAEPPadding stands for SHA-1, and each hash has a name of its own.
+    String padding =
+        oaep == null ? "PKCS1Padding" : "OAEPWith" + oaep.getDigestAlgorithm() + "ANDMGF1Padding";
+
     try {
       Cipher rsa = Cipher.getInstance("RSA/ECB/" + padding, provider);
-      if (recipient.oaep() == null) {
+      if (oaep == null) {
         rsa.init(Cipher.DECRYPT_MODE, privateKey);
       } else {
-        rsa.init(Cipher.DECRYPT_MODE, privateKey, recipient.oaep());
+        rsa.init(Cipher.DECRYPT_MODE, privateKey, oaep);
       }
       return rsa.doFinal(withLeadingZeros(recipient.ciphertext()));
     } catch (BadPaddingException | IllegalBlockSizeException hidden) {

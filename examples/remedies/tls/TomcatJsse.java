@@ -10,6 +10,7 @@ import java.security.Key;
 import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
@@ -96,8 +97,7 @@ public final class TomcatJsse extends JSSEImplementation {
   public static void configure(Connector connector) {
     if (connector.getState() != LifecycleState.NEW) {
       throw new IllegalStateException(
-          "The connector has already chosen its TLS: call TomcatJsse.configure before you add it to"
-              + " a running Tomcat, or start one");
+          "The connector has already chosen its TLS: call TomcatJsse.configure before it starts");
     }
     SSLHostConfig[] hosts = connector.findSslHostConfigs();
     if (hosts.length == 0 && Boolean.TRUE.equals(connector.getProperty("SSLEnabled"))) {
@@ -153,6 +153,7 @@ public final class TomcatJsse extends JSSEImplementation {
     }
 
     // Tomcat's default is the store for the JVM's outgoing calls, which often has public CAs.
+    // Without it, only a store that was set as an object remains, as Spring Boot sets one.
     String file = host.getTruststoreFile();
     if (file != null && file.equals(System.getProperty("javax.net.ssl.trustStore"))) {
       host.setTruststoreFile(null);
@@ -180,32 +181,38 @@ public final class TomcatJsse extends JSSEImplementation {
   private static void checkRevocation(SSLHostConfig host) {
     String list = host.getCertificateRevocationListFile();
     boolean hasList = list != null && !list.isEmpty();
-    boolean isAsked = hasList || host.getRevocationEnabled();
-    try {
-      if ((boolean) SSLHostConfig.class.getMethod("getOcspEnabled").invoke(host)) {
-        if (hasList) {
-          throw refusal(
-              host,
-              "the JDK ignores the revocation list whenever an OCSP responder answers",
-              "remove ocspEnabled or certificateRevocationListFile");
-        }
-        isAsked = true;
-      }
-    } catch (ReflectiveOperationException olderTomcat) {
-      if (!isAsked && !hasOwnTrustManager(host)) {
-        throw refusal(
-            host,
-            "this Tomcat asks OCSP responders by default only with OpenSSL",
-            "upgrade to one that has ocspEnabled, or set certificateRevocationListFile");
-      }
+    Optional<Boolean> ocspEnabled = ocspEnabledOf(host);
+    boolean hasOcsp = ocspEnabled.orElse(false);
+    boolean checksRevocation = hasList || hasOcsp || host.getRevocationEnabled();
+
+    if (hasList && hasOcsp) {
+      throw refusal(
+          host,
+          "the JDK ignores the revocation list whenever an OCSP responder answers",
+          "remove ocspEnabled or certificateRevocationListFile");
+    }
+    if (ocspEnabled.isEmpty() && !checksRevocation && !hasOwnTrustManager(host)) {
+      throw refusal(
+          host,
+          "this Tomcat asks OCSP responders by default only with OpenSSL",
+          "upgrade to one that has ocspEnabled, or set certificateRevocationListFile");
     }
 
     boolean isPkix = "PKIX".equalsIgnoreCase(host.getTruststoreAlgorithm());
-    if (isAsked && (hasOwnTrustManager(host) || !isPkix)) {
+    if (checksRevocation && (hasOwnTrustManager(host) || !isPkix)) {
       throw refusal(
           host,
           "only the trust manager PKIX checks for revocation",
           "remove trustManagerClassName and truststoreAlgorithm, and set truststoreFile");
+    }
+  }
+
+  /** Returns nothing in a Tomcat that lacks the setting, such as that of Spring Boot 3.2. */
+  private static Optional<Boolean> ocspEnabledOf(SSLHostConfig host) {
+    try {
+      return Optional.of((Boolean) SSLHostConfig.class.getMethod("getOcspEnabled").invoke(host));
+    } catch (ReflectiveOperationException olderTomcat) {
+      return Optional.empty();
     }
   }
 
